@@ -8,7 +8,7 @@ const noChanges = { hasCut: false, problems: [], marks: [], ranges: [], logs: []
 
 type Owner = Pick<EntryHead, 'writer' | 'writerToken'>;
 
-/** What a claim repeats from the entry before it. */
+/** The fields that a claim repeats from the previous entry. */
 export type ClaimBase = Omit<EntryHead, keyof typeof noChanges | 'writer' | 'writerToken' | 'writtenAtMs' | 'isReleased'>;
 
 /** The entry before the first one. The settings are placeholders until the new cluster writes. */

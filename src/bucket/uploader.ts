@@ -268,7 +268,7 @@ export class Uploader {
     this.#catalog = catalog;
     this.#isAtPoint = false;
     await this.#tenure.check(catalog, settings().takeOver).catch(async (error: unknown) => {
-      // What this cluster has uploaded is no reason to delete records any more.
+      // Announce that nothing is uploaded, so that brokers no longer delete records because of earlier uploads.
       if (error instanceof BucketError) await source.announce([]);
       throw error;
     });

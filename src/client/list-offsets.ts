@@ -91,7 +91,7 @@ export async function findOffsetsAtTime(
 ): Promise<FoundOffset[]> {
   // Read the ends first. Otherwise, a record that arrives between the two requests would be skipped.
   const ends = await findOffsetsOrThrow(cluster, partitions, latestTimestamp, isolation);
-  // ListOffsets has special meanings for negative timestamps.
+  // Use 0 for times before 1970, because negative timestamps have special meanings in ListOffsets.
   const found = await findOffsetsOrThrow(cluster, partitions, timestampMs < 0n ? 0n : timestampMs, isolation);
   return found.map((each, index) => (each.offset < 0n ? ends[index]! : each));
 }

@@ -42,7 +42,7 @@ export class MetadataCache implements ClusterMetadata {
 
   /** @param isComplete whether the response contains all topics of the cluster */
   apply({ brokers, clusterId, controllerId, topics }: MetadataResponse, isComplete: boolean): void {
-    // A broker that has not caught up with the metadata log returns no brokers.
+    // Ignore an empty list. It comes from a broker that has not caught up with the metadata log.
     if (brokers.length > 0) {
       const sorted = brokers.toSorted((a, b) => a.nodeId - b.nodeId);
       this.#brokers = new Map(sorted.map(({ nodeId: id, host, port }) => [id, { id, fenced: false, endpoints: [{ host, port }] }]));

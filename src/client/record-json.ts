@@ -9,7 +9,7 @@ export const recordJson = new RecordJson<Buffer>({
   decodeText: (bytes) => (isUtf8(bytes) ? bytes.toString('utf8') : undefined),
   toBase64: (bytes) => bytes.toString('base64'),
   fromBase64(text) {
-    // Node skips invalid characters.
+    // Encode the bytes again and compare, because Node skips invalid characters.
     const bytes = Buffer.from(text, 'base64');
     return bytes.toString('base64').replace(/=+$/, '') === text.replace(/=+$/, '') ? bytes : undefined;
   },

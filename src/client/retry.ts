@@ -16,7 +16,7 @@ export class TopicDeletedError extends KafkaError {
  */
 export function isRetriableFailure(error: unknown): error is NetworkError | KafkaError {
   if (!(error instanceof KafkaError)) return error instanceof NetworkError;
-  // A retry would send or read the same corrupt bytes.
+  // Do not retry corrupt data, because a retry would send or read the same bytes.
   if (error instanceof TopicDeletedError || error.errorName === 'CORRUPT_MESSAGE') return false;
   // Cluster.send throws BROKER_NOT_AVAILABLE if it could not send the request.
   return isRetriable(error.errorName) || error.errorName === 'BROKER_NOT_AVAILABLE';

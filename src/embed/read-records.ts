@@ -112,7 +112,7 @@ class TopicRecordReader {
     for (const [position, outcome] of await readPartitions(this.#cluster, this.#positions, settings)) {
       if (outcome.type === 'failure') this.#errors.set(position, outcome.error.message);
       else if (outcome.type === 'batches') await this.#add(position, outcome.fetched);
-      // A test may wait for an offset that does not exist yet.
+      // Keep the requested offset, because a test may wait for one that does not exist yet.
       else if (outcome.gap.reason === 'truncated') position.offset = outcome.gap.to;
     }
   }

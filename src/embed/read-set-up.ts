@@ -14,7 +14,7 @@ import { builtInTypeOf, NodeDisk } from '#platform';
 import { OptionError } from './option-error.ts';
 import type { ClusterOptions } from './options.ts';
 
-/** What a cluster starts with, and returns to in a reset. */
+/** The initial state of a cluster, to which a reset returns. */
 export interface SetUp {
   /** Has only the users and ACLs that the brokers check. */
   readonly description: Description;

@@ -110,7 +110,7 @@ export async function fetchUntilDue(
           const error = asKafkaError(thrown);
           if (fetchErrors.has(error.errorName)) {
             resultOf(target).error = error;
-            // Clients repeat a failed fetch immediately.
+            // Delay this error, because clients retry at once and would spin while the bucket is down.
             if (error instanceof TieredReadError) awaitBucket();
             else isDue = true;
           } else changes.retrySoon();

@@ -76,7 +76,7 @@ async function alterCredentials(
 ): Promise<void> {
   const { response, mayHaveTakenEffect } = await sendToController(cluster, alterUserScramCredentials, request, ({ results }) => results[0]);
   const { errorCode, errorMessage } = response.results[0]!;
-  // A repeated request no longer finds the credential that the first attempt has removed.
+  // Accept a missing credential after a retry, because the first attempt may have removed it.
   if (errorCode === 'NONE' || (errorCode === 'RESOURCE_NOT_FOUND' && mayHaveTakenEffect)) return;
   throw createRequestError(`user ${user}`, errorCode, errorMessage);
 }

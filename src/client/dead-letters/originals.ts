@@ -75,7 +75,7 @@ export class Originals {
     if (origin === undefined) return { reason: 'the headers name no original topic' };
     const topic = await this.#findTopic(origin.topic);
     if (typeof topic === 'string') return { reason: topic };
-    // Whoever may write a dead letter could otherwise write to any topic, with the rights of the user who resends it.
+    // Require evidence for the topic. Otherwise, a forged dead letter could write to any topic with the rights of the resending user.
     const isNamed = this.#namedTopics.includes(topic.name);
     const unconfirmed = { reason: `only their headers say that they are from ${topic.name}`, unconfirmedTopic: topic.name };
     if (!isNamed && !(origin.group && (await this.#findTopicsOfGroup(origin.group)).has(topic.name))) return unconfirmed;
@@ -125,7 +125,7 @@ export class Originals {
   }
 }
 
-/** What the user may not read proves nothing. */
+/** Treats data that the user may not read as no evidence. */
 function withoutEvidence(error: unknown): never[] {
   if (!(error instanceof KafkaError) || isRetriableFailure(error)) throw error;
   return [];

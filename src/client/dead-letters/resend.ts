@@ -39,7 +39,7 @@ export interface ResendOptions {
   readonly isDryRun?: boolean | undefined;
 }
 
-/** What a resend has done, or what a dry run would do. */
+/** The result of a resend, or the prediction of a dry run. */
 export interface ResendResult {
   /** Number of records for each original topic. */
   readonly resent: { readonly topic: string; records: number }[];

@@ -17,7 +17,7 @@ const minTrendMs = 20_000;
 /** A consumer has a backlog if each commit leaves this much work. A healthy one leaves what arrives until the next sample. */
 const minBacklogMs = 15_000;
 
-/** What is the matter with a group in one partition. */
+/** The cause of the lag of a group in one partition. */
 export interface PartitionState {
   readonly cause: LagCause['cause'];
   readonly facts: PartitionFacts;

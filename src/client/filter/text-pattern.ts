@@ -37,7 +37,7 @@ export class TextPattern {
       const copied = copyInLowerCase(bytes, at, length);
       const found = chunk.subarray(0, copied).indexOf(this.#bytes);
       if (found >= 0) return at + found;
-      // A match can start in this chunk and end in the next one.
+      // Let the chunks overlap, because a match can start in one and end in the next.
       at += copied - this.#bytes.length + 1;
     }
     return Number.POSITIVE_INFINITY;

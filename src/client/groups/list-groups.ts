@@ -1,10 +1,10 @@
+import { chunksOf } from '#notation';
 import { errorSentence, KafkaError } from '#protocol';
 import { listGroups } from '#protocol/apis/list-groups.ts';
 import { type Cluster, maxConcurrentBrokers } from '../cluster.ts';
 import { readMetadata } from '../read-metadata.ts';
-import { withRetry, emptyIfRetriable } from '../retry.ts';
+import { emptyIfRetriable, withRetry } from '../retry.ts';
 import { describeGroupsOf } from './describe-groups.ts';
-import { chunksOf } from '#notation';
 
 /** A group without its members. */
 export interface GroupState {
@@ -73,7 +73,7 @@ async function listFromAllBrokers<Group extends GroupState>(
     const { brokers } = await readMetadata(cluster, []);
     return (await cluster.clock.scheduler.map([...brokers.keys()], list, { parallel: maxConcurrentBrokers })).flat();
   });
-  // While a group's coordinator moves to another broker, both brokers may list the group.
+  // Remove duplicates, because two brokers may list a group while its coordinator moves.
   return [...new Map(groups.map((group) => [group.groupId, group])).values()].sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
 }
 

@@ -43,7 +43,7 @@ export async function listPartitionsInScope(cluster: Cluster, groupId: string, s
   const places = new Map<string, TopicPartition>();
   const wholeTopics = new Set<string>();
   for (const { topic, partitions } of scope) {
-    // A short list that repeats a large topic must not cause millions of steps.
+    // Expand each topic only once. A short list that repeats a large topic would cause millions of steps.
     if (partitions === 'all' && wholeTopics.has(topic)) continue;
     if (partitions === 'all') wholeTopics.add(topic);
     await cluster.clock.scheduler.pause();

@@ -19,7 +19,7 @@ const maxClaimBytes = 4 * 1024 * 1024;
 const acknowledgeTypes = { accept: 1, release: 2, reject: 3, renew: 4 } as const;
 type AcknowledgeType = keyof typeof acknowledgeTypes;
 
-/** What happens to a record of a claim. */
+/** The outcome of one record of a claim. */
 export interface RecordOutcome {
   readonly type: AcknowledgeType;
   /** How long a released record waits before its next delivery. Default: the backoff of the group. Apache Kafka ignores it. */

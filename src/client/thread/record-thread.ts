@@ -12,7 +12,7 @@ let thread: Promise<BackgroundThread<ThreadMessage, unknown>> | undefined;
 const turn = new Semaphore(1);
 const queues = new Map<string, { readonly order: Semaphore; bytes: number }>();
 
-/** The program is large, because it contains all formats. */
+/** Loads the thread on first use, because its code includes all schema formats. */
 function loadThread() {
   return (thread ??= import('./program-source.ts').then(({ programSource }) => new BackgroundThread(programSource)));
 }

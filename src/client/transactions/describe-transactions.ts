@@ -1,4 +1,6 @@
 /** Transactions as their coordinators know them (ListTransactions and DescribeTransactions, KIP-664). */
+
+import { chunksOf } from '#notation';
 import { errorSentence, KafkaError } from '#protocol';
 import { describeTransactions } from '#protocol/apis/describe-transactions.ts';
 import { listTransactions } from '#protocol/apis/list-transactions.ts';
@@ -7,7 +9,6 @@ import { coordinatorOf } from '../coordinator.ts';
 import type { TopicPartition } from '../metadata.ts';
 import { readMetadata } from '../read-metadata.ts';
 import { withRetry } from '../retry.ts';
-import { chunksOf } from '#notation';
 
 const idsPerRequest = 500;
 
@@ -63,7 +64,7 @@ export function listAllTransactions(cluster: Cluster, filter?: TransactionFilter
     const listed = await cluster.clock.scheduler.map([...brokers.keys()], (id) => listTransactionsOfBroker(cluster, id, filter), {
       parallel: maxConcurrentBrokers,
     });
-    // While a coordinator moves to another broker, both brokers may list its transactions.
+    // Remove duplicates, because two brokers may list a transaction while its coordinator moves.
     return [...new Map(listed.flat().map((each) => [each.transactionalId, each])).values()];
   });
 }

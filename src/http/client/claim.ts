@@ -136,7 +136,7 @@ export class Claim {
       try {
         return await withTimeout(this.#lockMs / 2, undefined, (options) => request(outcomes, options));
       } catch (error) {
-        // A gateway to Apache Kafka has no delays.
+        // Repeat the request without delays, which a gateway to Apache Kafka does not support.
         if (isPermanent(error) && error.status === 501 && outcomes.some(({ delayMs }) => delayMs)) {
           this.#context.report(error);
           const withoutDelays = outcomes.map(({ delayMs: _, ...outcome }) => outcome);

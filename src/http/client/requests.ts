@@ -149,7 +149,7 @@ function buildRequest(call: RouteCall, input: Input) {
 
 function encodeSegment(name: string, value: unknown): string {
   const text = String(value ?? '');
-  // An empty segment, `.` or `..` would change the path, and lead to another route.
+  // Reject an empty segment, `.` and `..`, because they would lead to another route.
   if (text === '' || text === '.' || text === '..') throw new TypeError(`"${name}" must be a name, not "${text}"`);
   return encodeURIComponent(text);
 }

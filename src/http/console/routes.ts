@@ -14,7 +14,7 @@ import type { ConsoleFile } from './files.ts';
  * a script.
  */
 function contentSecurityPolicy(brokers: readonly BrokerAddress[]): string {
-  // The grammar of this header has no IPv6 addresses.
+  // Omit IPv6 addresses, because the grammar of this header does not allow them.
   const addresses = brokers.map(({ address }) => address).filter((address) => !address.startsWith('['));
   return [
     "default-src 'none'",

@@ -170,7 +170,7 @@ export class RecordWrites {
     if (partition !== undefined) return findPartition(topic, partition).partition;
     const count = topic.partitions.length;
     if (key !== null) return partitionForRecordKey(key, count);
-    // A repeated request must choose the same partition.
+    // Derive the partition from the idempotency key, so that a repeated request chooses the same one.
     if (identity !== undefined) return Number(identity.producerId % BigInt(count));
     if (expectedEndOffset !== undefined && count > 1)
       throw new HttpProblem(

@@ -50,7 +50,7 @@ export async function serveRecord(
     await context.clock.scheduler.pause();
     const decoded = schemas && (await context.quota.measure(() => decoder.decodeWith(schemas, record)));
     reader.authorize();
-    // The same record has another response when its schemas become available.
+    // Put the decoded parts into the ETag, because the response changes when the schemas become available.
     const form = recordParts.map((part) => (decoded?.[part] === undefined ? '' : `-${'json' in decoded[part] ? part : 'bytes'}`)).join('');
     const etag = `"${topics[0]!.id}-${partition}-${offset}-${leaderEpoch}${form}${transaction ? `-${transaction.state}` : ''}"`;
     reply.header('etag', etag).header('cache-control', 'private, no-cache');

@@ -1,6 +1,6 @@
 import type { OutgoingHttpHeaders } from 'node:http';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { findOffsets, type Isolation, latestTimestamp, partitionOf, readMetadata, startRecordThread, nameOf } from '#client';
+import { findOffsets, type Isolation, latestTimestamp, nameOf, partitionOf, readMetadata, startRecordThread } from '#client';
 import { createRecordFilter, type FilterQuery } from '#client/filter/record-filter.ts';
 import { parsePosition, type ValueFormat } from '#notation';
 import { sleep } from '#platform';
@@ -16,13 +16,13 @@ import type { EndOffsets } from './read-position.ts';
 import { type RecordPage, readPage } from './record-page.ts';
 import { type BlockedPartition, RecordReader } from './record-reader.ts';
 import { RecordStream } from './record-stream.ts';
+import type { SearchServices } from './scan-records.ts';
 import { SearchProgress } from './search-progress.ts';
 import { SearchSchemas } from './search-schemas.ts';
 import { findStartPositions, type KnownPositions } from './start-positions.ts';
 import { eventStream, finalEventId, jsonLines, type StreamFormat } from './stream-format.ts';
 import { StreamOutput } from './stream-output.ts';
 import { parseWait } from './wait-parameter.ts';
-import { type SearchServices } from './scan-records.ts';
 
 const defaultPageRecords = 100;
 const defaultPageBytes = 1024 * 1024;
@@ -224,7 +224,11 @@ async function findEnds(
   return new Map(found.flatMap(({ name, partitions }) => partitions.map((each) => [nameOf({ topic: name, ...each }), each.offset])));
 }
 
-function searchServicesOf({ cluster, caller, tails, memory, closing }: RouteContext, reply: FastifyReply, isolation?: Isolation): SearchServices {
+function searchServicesOf(
+  { cluster, caller, tails, memory, closing }: RouteContext,
+  reply: FastifyReply,
+  isolation?: Isolation,
+): SearchServices {
   return { cluster, caller, tails, memory, isolation, isCancelled: () => closing.aborted || reply.raw.destroyed };
 }
 
@@ -284,7 +288,7 @@ async function sendStream(
     const { waitMs, limit } = streamRequest;
     const hasEnd = reader.hasEnd || waitMs < Number.POSITIVE_INFINITY || limit < Number.POSITIVE_INFINITY;
     if (end === 'complete') response.end(format.complete());
-    // The client waits for the end of the records. Break the connection, so that it does not mistake this for the end.
+    // Destroy the connection. A normal end would look like a complete result.
     else if (hasEnd && format === jsonLines) response.destroy();
     else response.end(format.interrupted());
   } catch (error) {

@@ -11,7 +11,7 @@ const maxStep = 2_000;
 /** Longer JSON is quick to build from shared field names, but slow to copy, and its memory must be counted. */
 const maxBriefJsonLength = 128 * 1024;
 
-/** It is no Error, so that it has no stack trace, and no format takes it for a mistake in the payload. */
+/** Thrown to stop overdue work. A symbol has no stack trace, and no format takes it for a mistake in the payload. */
 export const interrupted = Symbol('interrupted');
 let isOverdue: (() => boolean) | undefined;
 

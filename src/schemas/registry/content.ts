@@ -1,4 +1,4 @@
-/** What an id stands for: a text with references, metadata and rule set. */
+/** The content of a schema id: a text with references, metadata and rule set. */
 import { createHash } from 'node:crypto';
 import type { Rule, RuleSet, SchemaContent, SchemaMetadata } from '../model/registry.ts';
 import { formatGuid } from '../model/wire.ts';

@@ -3,7 +3,7 @@ import type { ParsedSchema, SchemaParser } from '../model/format.ts';
 import type { RegistryRecord } from './records.ts';
 import type { RegistryState } from './state.ts';
 
-/** What the core of the registry works on. The core has no clock, network or disk. */
+/** The input of the registry's core. The core has no clock, network or disk. */
 export interface Core {
   readonly state: RegistryState;
   /** May wait for other queries. */

@@ -49,7 +49,8 @@ export class LastRun {
     const running = readRunMarker(disk, path);
     // A clean shutdown deletes these files before it writes its marker.
     const hasCrashed = running !== undefined || journalFileNames.some((name) => names.includes(name));
-    // This program saves the recovery point of the metadata log with each flush. A file without it was emptied, or written by Kafka.
+    // This program saves the recovery point of the metadata log with each flush.
+    // If the checkpoint has no entry for the metadata log, it was emptied or Kafka wrote it.
     const isForeign = partitions.some(({ topic }) => isStrict(topic) && recoveryPoints?.every((entry) => entry.topic !== topic));
     if (hasCrashed) this.ending = isForeign || running?.isRecovering ? 'unknown' : 'crash';
     else this.ending = shutdown ? 'clean' : 'unknown';
