@@ -17,8 +17,7 @@ import { type BrokerParts, closeBrokerParts, openBrokerParts } from './broker-pa
 import { BackupService } from './bucket/backup-service.ts';
 import { readClaim } from './bucket/stored-ownership.ts';
 import { sendTieredStart } from './bucket/tiering.ts';
-import { createCoordinatorMemory } from './coordination/coordinator-memory.ts';
-import { Features } from './features.ts';
+import { createFeatures, type Features } from './features.ts';
 import { GoalService } from './goals/goal-runner.ts';
 import { createHttpBackend } from './http-backend.ts';
 import { ClientAddresses } from './listeners/client-addresses.ts';
@@ -271,18 +270,37 @@ export class Broker {
     });
     this.backup = backup;
     status.backup = backup;
-    const features = new Features({
+
+    // These parts get each metadata image before the features.
+    loader.onImage((applied) => quotas.apply(applied));
+    loader.onImage((applied, delta) => replicaManager.apply(applied, delta));
+    loader.onImage((applied) => {
+      const limits = readConnectionLimits(configs, applied);
+      for (const server of servers) server.updateLimits(limits);
+    });
+    const changes = new MetadataChangeCounter({ nodeId, isController });
+    // Count ISR changes and elections only after this broker has registered. Before that, it replays old changes from the metadata log.
+    loader.onImage((applied, delta) => {
+      if (membership.isRegisteredIn(applied)) changes.note(delta);
+    });
+    loader.onImage(() => status.catchUp.update());
+    loader.onImage(() => backup.update());
+    loader.onImage((_, delta) => events.addMetadataChange(delta));
+    loader.onImage((_, delta) => clearBackoffOfRegisteredBrokers(client, delta));
+
+    // Features
+    const features = createFeatures({
       ...shared,
+      ...cluster,
       random,
       settings,
-      cluster,
+      loader,
       goals,
       backup,
       replicaManager,
       deadBrokerDetector: membership.deadBrokerDetector,
       identityCheck: membership.identityCheck,
       newTopics,
-      stateMemory: createCoordinatorMemory(settings.memory.coordinatorBytes, clock, log),
       brokerAuthenticator,
       certificates: options.certificates,
       activity: { report: (name, query) => activity.report(name, query) },
@@ -315,7 +333,6 @@ export class Broker {
     });
 
     // Metrics and HTTP
-    const changes = new MetadataChangeCounter({ nodeId, isController });
     const telemetry = createTelemetry({
       services: { ...shared, nodeId, backup, partitions: this.partitions, groups: features.groups, clientMetrics: features.clientMetrics },
       image,
@@ -364,22 +381,7 @@ export class Broker {
       }),
     );
 
-    // Each part follows the metadata log.
-    loader.onImage((applied) => quotas.apply(applied));
-    loader.onImage((applied, delta) => replicaManager.apply(applied, delta));
-    loader.onImage((applied) => {
-      const limits = readConnectionLimits(configs, applied);
-      for (const server of servers) server.updateLimits(limits);
-    });
-    // Count ISR changes and elections only after this broker has registered. Before that, it replays old changes from the metadata log.
-    loader.onImage((applied, delta) => {
-      if (membership.isRegisteredIn(applied)) changes.note(delta);
-    });
-    loader.onImage(() => status.catchUp.update());
-    loader.onImage(() => backup.update());
-    loader.onImage((_, delta) => events.addMetadataChange(delta));
-    loader.onImage((_, delta) => clearBackoffOfRegisteredBrokers(client, delta));
-    loader.onImage((applied, delta) => features.apply(applied, delta));
+    // These parts get each metadata image last.
     // While this broker catches up with the metadata log, it reads old topics. Do not track these topics as new.
     loader.onImage((_, delta) => {
       if (catchUpGate.isOpen) newTopics.trackNewTopics(delta);

@@ -1,6 +1,6 @@
 /**
- * A Kafka broker: connects transport, storage, Raft, metadata, replication and coordinators. `handlers/` contains a request handler for
- * each Kafka API.
+ * A Kafka broker: connects transport, storage, Raft, metadata, replication and coordinators. Each feature has a folder with its
+ * request handlers; features.ts lists them.
  */
 export { Broker } from './broker.ts';
 export type { BucketOptions } from './bucket/backup-service.ts';

@@ -44,13 +44,13 @@ import {
   type RequestCounts,
   type ResponseOrPromise,
 } from '#transport';
+import type { ReportSource } from './activity/activity.ts';
 import { GroupHistories } from './activity/group-histories.ts';
-import type { ReportSource } from './activity/handlers.ts';
 import { BackupMonitor } from './bucket/backup-monitor.ts';
 import { CutParticipant } from './bucket/cut-participant.ts';
 import { CoordinatorPartition } from './coordination/coordinator-partition.ts';
 import { offsetsTopic } from './coordination/internal-topics.ts';
-import { Features } from './features.ts';
+import { createFeatures, type Features } from './features.ts';
 import type { GroupService } from './groups/group-service.ts';
 import { createAuditLog, createAuthorizer } from './logins/create-authorizer.ts';
 import { createClientLogins } from './logins/create-client-logins.ts';
@@ -252,19 +252,20 @@ export class TestBroker {
     const shared = { clock, log, audit, clientLogins, authorizer: this.authorizer, quotas: this.quotas };
     let nextBlock = 0n;
     this.groupHistories = new GroupHistories(clock);
-    this.features = new Features({
+    this.loader.onImage((applied, delta) => this.replicaManager.apply(applied, delta));
+    this.loader.onImage((applied) => this.quotas.apply(applied));
+    this.features = createFeatures({
       ...shared,
       identityCheck: { respond: noResponse },
       random,
       configs,
       settings,
-      cluster: {
-        nodeId,
-        image,
-        clusterId: () => ('clusterId' in options ? options.clusterId : clusterId),
-        controllerId: () => this.controllerId,
-        addressOf: (id) => this.addressOf(id),
-      },
+      nodeId,
+      image,
+      clusterId: () => ('clusterId' in options ? options.clusterId : clusterId),
+      controllerId: () => this.controllerId,
+      addressOf: (id) => this.addressOf(id),
+      loader: this.loader,
       logDirectory,
       raft: { ...options.raft } as unknown as Raft,
       controller: { handle: (...request) => this.controller.handle(...request) },
@@ -343,9 +344,6 @@ export class TestBroker {
       },
     };
     this.dispatcher = this.createDispatcher(this.features.handlers);
-    this.loader.onImage((applied, delta) => this.replicaManager.apply(applied, delta));
-    this.loader.onImage((applied) => this.quotas.apply(applied));
-    this.loader.onImage((applied, delta) => this.features.apply(applied, delta));
   }
 
   /** This broker coordinates all groups and transactions, and leads all partitions. So it handles all requests except the controller's. */

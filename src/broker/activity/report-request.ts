@@ -2,7 +2,7 @@ import { KafkaError } from '#protocol';
 import { type ActivityReports, brokerReport } from '#protocol/extensions/broker-report.ts';
 import type { PeerClient } from '#transport';
 import type { LocalCluster } from '../requests/local-cluster.ts';
-import type { ReportSource } from './handlers.ts';
+import type { ReportSource } from './activity.ts';
 
 /** Timeout of a report. It is short, so that a page about several brokers does not wait long for a broker that hangs. */
 const timeoutMs = 1_500;

@@ -10,7 +10,7 @@ import {
 } from '#protocol';
 import { describeAcls } from '#protocol/apis/describe-acls.ts';
 import { handler } from '../requests/handler.ts';
-import type { AdminDependencies } from './dependencies.ts';
+import type { AdminDependencies } from '../services.ts';
 
 /** DescribeAcls: returns SECURITY_DISABLED if no authorizer is configured. MirrorMaker 2 expects this error. */
 export const handleDescribeAcls = handler(

@@ -1,7 +1,7 @@
 import type { ErrorName, ResponseInput } from '#protocol';
 import { alterReplicaLogDirs } from '#protocol/apis/alter-replica-log-dirs.ts';
 import { handler } from '../requests/handler.ts';
-import type { AdminDependencies } from './dependencies.ts';
+import type { AdminDependencies } from '../services.ts';
 
 type PartitionResponse = ResponseInput<typeof alterReplicaLogDirs>['results'][number]['partitions'][number];
 

@@ -7,9 +7,9 @@ import { deleteTopics } from '#protocol/apis/delete-topics.ts';
 import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
 import type { Caller } from '../requests/caller.ts';
 import type { Context } from '../requests/handler.ts';
+import type { AdminDependencies } from '../services.ts';
 import { authorizeDeadLetterTopic } from '../share/dead-letter-access.ts';
 import { configAccessResource } from './config-access.ts';
-import type { AdminDependencies } from './dependencies.ts';
 
 /** A request for the controller after authorization. */
 interface AuthorizedRequest<A extends Api> {

@@ -7,8 +7,8 @@ import { deleteTopics } from '#protocol/apis/delete-topics.ts';
 import { type IncrementalAlterConfigsRequest, incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
 import { electDesignatedLeaders } from '#protocol/extensions/offline-partitions.ts';
 import { handler } from '../requests/handler.ts';
+import type { AdminDependencies } from '../services.ts';
 import { withAuthorizedItems } from './controller-access.ts';
-import type { AdminDependencies } from './dependencies.ts';
 import { checkItemCount } from './item-limit.ts';
 import { alterLogLevels, isForLoggers } from './log-levels.ts';
 

@@ -2,7 +2,7 @@ import { isInternalTopic } from '#metadata';
 import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
 import { deleteRecords } from '#protocol/apis/delete-records.ts';
 import { type Context, handler } from '../requests/handler.ts';
-import type { AdminDependencies } from './dependencies.ts';
+import type { AdminDependencies } from '../services.ts';
 
 type PartitionResponse = ResponseInput<typeof deleteRecords>['topics'][number]['partitions'][number];
 

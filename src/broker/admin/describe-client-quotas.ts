@@ -2,7 +2,7 @@ import { javaHashOfQuotaEntity, normalizeQuotaEntity, type QuotaEntity, quotaEnt
 import { inJavaMapOrder, javaHashCode, KafkaError, type ResponseInput } from '#protocol';
 import { type DescribeClientQuotasRequest, describeClientQuotas } from '#protocol/apis/describe-client-quotas.ts';
 import { handler } from '../requests/handler.ts';
-import type { AdminDependencies } from './dependencies.ts';
+import type { AdminDependencies } from '../services.ts';
 
 type FilterComponent = DescribeClientQuotasRequest['components'][number];
 

@@ -4,8 +4,8 @@ import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
 import { type DescribeConfigsRequest, describeConfigs } from '#protocol/apis/describe-configs.ts';
 import { topicContextConfig } from '#schemas/model/subjects.ts';
 import { type Context, handler } from '../requests/handler.ts';
+import type { AdminDependencies } from '../services.ts';
 import { configAccessResource } from './config-access.ts';
-import type { AdminDependencies } from './dependencies.ts';
 import { listLoggers } from './log-levels.ts';
 
 type RequestedResource = DescribeConfigsRequest['resources'][number];

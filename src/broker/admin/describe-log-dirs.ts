@@ -2,7 +2,7 @@ import type { ResponseInput } from '#protocol';
 import { type DescribeLogDirsRequest, describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
 import type { LocalPartitions, Partition } from '#replication';
 import { handler } from '../requests/handler.ts';
-import type { AdminDependencies } from './dependencies.ts';
+import type { AdminDependencies } from '../services.ts';
 
 type TopicResponse = ResponseInput<typeof describeLogDirs>['results'][number]['topics'][number];
 

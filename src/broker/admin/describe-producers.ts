@@ -2,7 +2,7 @@ import { asKafkaError, type ResponseInput } from '#protocol';
 import { describeProducers } from '#protocol/apis/describe-producers.ts';
 import type { Partition } from '#replication';
 import { type Context, handler } from '../requests/handler.ts';
-import type { AdminDependencies } from './dependencies.ts';
+import type { AdminDependencies } from '../services.ts';
 
 type PartitionResponse = ResponseInput<typeof describeProducers>['topics'][number]['partitions'][number];
 

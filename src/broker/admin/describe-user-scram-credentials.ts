@@ -2,7 +2,7 @@ import { type ScramCredentialsImage, scramMechanismCodes } from '#metadata';
 import type { ResponseInput } from '#protocol';
 import { describeUserScramCredentials } from '#protocol/apis/describe-user-scram-credentials.ts';
 import { handler } from '../requests/handler.ts';
-import type { AdminDependencies } from './dependencies.ts';
+import type { AdminDependencies } from '../services.ts';
 
 type UserResult = ResponseInput<typeof describeUserScramCredentials>['results'][number];
 

@@ -2,7 +2,7 @@ import { brokerLoggerCode, configResourceCodes } from '#metadata';
 import { KafkaError, type ResponseInput } from '#protocol';
 import { listConfigResources } from '#protocol/apis/list-config-resources.ts';
 import { handler } from '../requests/handler.ts';
-import type { AdminDependencies } from './dependencies.ts';
+import type { AdminDependencies } from '../services.ts';
 
 const { topic, broker, 'client-metrics': clientMetrics, group } = configResourceCodes;
 

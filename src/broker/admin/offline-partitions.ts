@@ -2,7 +2,7 @@ import { findOfflinePartition, isDiskReplaced } from '#metadata';
 import { KafkaError, type RequestOf, type ResponseInput } from '#protocol';
 import { describeReplicas, salvageReplica } from '#protocol/extensions/offline-partitions.ts';
 import { handler } from '../requests/handler.ts';
-import type { AdminDependencies } from './dependencies.ts';
+import type { AdminDependencies } from '../services.ts';
 
 type RequestedPartition = RequestOf<typeof describeReplicas>['partitions'][number];
 type DescribedReplica = ResponseInput<typeof describeReplicas>['replicas'][number];

@@ -3,7 +3,7 @@ import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
 import { type ListOffsetsRequest, listOffsets } from '#protocol/apis/list-offsets.ts';
 import type { Partition } from '#replication';
 import { type Context, handler } from '../requests/handler.ts';
-import type { FetchDependencies } from './dependencies.ts';
+import type { FetchDependencies } from '../services.ts';
 
 type RequestedPartition = ListOffsetsRequest['topics'][number]['partitions'][number];
 type PartitionResponse = ResponseInput<typeof listOffsets>['topics'][number]['partitions'][number];

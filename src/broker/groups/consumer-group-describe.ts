@@ -1,6 +1,6 @@
 import { consumerGroupDescribe } from '#protocol/apis/consumer-group-describe.ts';
 import { handler } from '../requests/handler.ts';
-import type { GroupDependencies } from './dependencies.ts';
+import type { GroupDependencies } from '../services.ts';
 import { checkMayDescribeTopics, describeEachGroup, failedGroup } from './describe-each-group.ts';
 import { checkGroupFeature } from './group-features.ts';
 

@@ -1,6 +1,6 @@
 import { consumerGroupHeartbeat } from '#protocol/apis/consumer-group-heartbeat.ts';
 import { handler } from '../requests/handler.ts';
-import type { GroupDependencies } from './dependencies.ts';
+import type { GroupDependencies } from '../services.ts';
 import { checkGroupFeature } from './group-features.ts';
 import { groupClientOf } from './join-group.ts';
 

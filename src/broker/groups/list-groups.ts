@@ -1,6 +1,6 @@
 import { listGroups } from '#protocol/apis/list-groups.ts';
 import { handler } from '../requests/handler.ts';
-import type { GroupDependencies } from './dependencies.ts';
+import type { GroupDependencies } from '../services.ts';
 
 /** ListGroups: lists the groups that this broker coordinates. Filters are case-insensitive, as in Kafka. */
 export const handleListGroups = handler(

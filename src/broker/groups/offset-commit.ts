@@ -6,8 +6,8 @@ import { auditChanges } from '../requests/audited-changes.ts';
 import type { Caller } from '../requests/caller.ts';
 import { offsetResets } from '../requests/change-descriptions.ts';
 import { handler } from '../requests/handler.ts';
+import type { GroupDependencies } from '../services.ts';
 import { resolveTopic } from '../topics/topics.ts';
-import type { GroupDependencies } from './dependencies.ts';
 
 type RequestedTopic = Pick<OffsetCommitRequest['topics'][number], 'name' | 'topicId' | 'partitions'>;
 type TopicResponse = OffsetCommitResponseInput['topics'][number];

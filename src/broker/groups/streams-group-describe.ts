@@ -1,7 +1,7 @@
 import type { KafkaError } from '#protocol';
 import { streamsGroupDescribe } from '#protocol/apis/streams-group-describe.ts';
 import { handler } from '../requests/handler.ts';
-import type { GroupDependencies } from './dependencies.ts';
+import type { GroupDependencies } from '../services.ts';
 import { checkMayDescribeTopics, describeEachGroup, failedGroup } from './describe-each-group.ts';
 import { checkGroupFeature } from './group-features.ts';
 

@@ -3,7 +3,7 @@ import { isInternalTopic, isValidTopicName } from '#metadata';
 import { KafkaError } from '#protocol';
 import { type StreamsGroupHeartbeatRequest, streamsGroupHeartbeat } from '#protocol/apis/streams-group-heartbeat.ts';
 import { type Context, handler } from '../requests/handler.ts';
-import type { GroupDependencies } from './dependencies.ts';
+import type { GroupDependencies } from '../services.ts';
 import { checkGroupFeature } from './group-features.ts';
 import { groupClientOf } from './join-group.ts';
 

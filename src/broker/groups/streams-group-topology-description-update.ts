@@ -1,7 +1,7 @@
 import { KafkaError } from '#protocol';
 import { streamsGroupTopologyDescriptionUpdate } from '#protocol/apis/streams-group-topology-description-update.ts';
 import { handler } from '../requests/handler.ts';
-import type { GroupDependencies } from './dependencies.ts';
+import type { GroupDependencies } from '../services.ts';
 import { checkGroupFeature } from './group-features.ts';
 
 /**

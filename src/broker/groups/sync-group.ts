@@ -1,7 +1,7 @@
 import { KafkaError } from '#protocol';
 import { syncGroup } from '#protocol/apis/sync-group.ts';
 import { handler } from '../requests/handler.ts';
-import type { GroupDependencies } from './dependencies.ts';
+import type { GroupDependencies } from '../services.ts';
 
 /** The first SyncGroup version in which members must send their protocol type and protocol name. */
 const firstVersionWithProtocol = 5;

@@ -3,8 +3,8 @@ import { memoryDisk, NodeClock } from '#platform';
 import { ClusterCertificates, createKey, openAuthorizer, SecurityFiles } from '#security';
 import { brokerPrincipal, type ClientConnection, type Principal } from '#transport';
 import { Caller } from '../requests/caller.ts';
+import type { LoginDependencies } from '../services.ts';
 import { handleAlterCertificates, handleIssueCertificate } from './certificates.ts';
-import type { LoginDependencies } from './dependencies.ts';
 
 const admin: Principal = { type: 'User', name: 'admin' };
 const { publicKey } = createKey();

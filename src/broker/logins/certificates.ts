@@ -4,7 +4,7 @@ import type { ClusterCertificates } from '#security';
 import { usesTls } from '#transport';
 import { auditedClient } from '../requests/audited-changes.ts';
 import { type Context, handler } from '../requests/handler.ts';
-import type { LoginDependencies } from './dependencies.ts';
+import type { LoginDependencies } from '../services.ts';
 
 /** DescribeCertificates: the state of this broker in a rotation of the CA. */
 export const handleDescribeCertificates = handler(

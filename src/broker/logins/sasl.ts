@@ -1,7 +1,7 @@
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
 import { handler } from '../requests/handler.ts';
-import type { LoginDependencies } from './dependencies.ts';
+import type { LoginDependencies } from '../services.ts';
 
 /**
  * SaslHandshake and SaslAuthenticate: authenticate clients on listeners with SASL, and other brokers on every listener. A client on another

@@ -2,8 +2,8 @@ import type { ResponseInput } from '#protocol';
 import { describeCluster } from '#protocol/apis/describe-cluster.ts';
 import { authorizedClusterOperations, operationsNotRequested } from '../requests/authorized-operations.ts';
 import { handler } from '../requests/handler.ts';
+import type { MembershipDependencies } from '../services.ts';
 import { advertisedControllerId } from './advertised-controller.ts';
-import type { MembershipDependencies } from './dependencies.ts';
 
 const brokerEndpointType = 1;
 const controllerEndpointType = 2;

@@ -91,11 +91,3 @@ export function handler<A extends Api, Dependencies>(
   });
   return { api, versions, bind: bind as unknown as UnboundHandler<Dependencies>['bind'] };
 }
-
-/** Binds the handlers of a feature to its dependencies. */
-export function bindHandlers<Dependencies>(
-  dependencies: Dependencies,
-  handlers: readonly UnboundHandler<NoInfer<Dependencies>>[],
-): Handler[] {
-  return handlers.map(({ bind }) => bind(dependencies));
-}

@@ -6,7 +6,7 @@ import type { Partition, ReadResult } from '#replication';
 import { ResponseMemory } from '../fetch/response-memory.ts';
 import type { Caller } from '../requests/caller.ts';
 import type { Context } from '../requests/handler.ts';
-import type { ShareDependencies } from './dependencies.ts';
+import type { ShareDependencies } from '../services.ts';
 import type { OpenSharePartition } from './open-share-partition.ts';
 import { SharePartitionChanges } from './share-partition-changes.ts';
 import type { SessionPartition } from './share-sessions.ts';

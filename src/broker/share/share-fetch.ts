@@ -6,7 +6,7 @@ import { checkGroupFeature } from '../groups/group-features.ts';
 import type { Caller } from '../requests/caller.ts';
 import { type Context, handler } from '../requests/handler.ts';
 import { currentLeaderOf, nodeEndpointsOf } from '../requests/leader-hints.ts';
-import type { ShareDependencies } from './dependencies.ts';
+import type { ShareDependencies } from '../services.ts';
 import { type FetchedPartition, fetchUntilDue, findSharePartition, type ShareGroupMember } from './fetch-records.ts';
 import type { SessionPartition } from './share-sessions.ts';
 

@@ -2,7 +2,7 @@ import { shareGroupDescribe } from '#protocol/apis/share-group-describe.ts';
 import { checkMayDescribeTopics, describeEachGroup, failedGroup } from '../groups/describe-each-group.ts';
 import { checkGroupFeature } from '../groups/group-features.ts';
 import { handler } from '../requests/handler.ts';
-import type { ShareDependencies } from './dependencies.ts';
+import type { ShareDependencies } from '../services.ts';
 
 /** ShareGroupDescribe: returns the state and members of share groups (KIP-932). */
 export const handleShareGroupDescribe = handler(

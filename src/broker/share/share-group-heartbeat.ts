@@ -6,7 +6,7 @@ import { shareKeyType } from '../coordination/coordinators.ts';
 import { checkGroupFeature } from '../groups/group-features.ts';
 import { groupClientOf } from '../groups/join-group.ts';
 import { type Context, handler } from '../requests/handler.ts';
-import type { ShareDependencies } from './dependencies.ts';
+import type { ShareDependencies } from '../services.ts';
 
 /** Maximum time that a heartbeat waits for share coordinators. Without a limit, the session of the member could time out. */
 const maxInitializationMs = 3_000;

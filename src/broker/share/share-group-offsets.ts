@@ -7,7 +7,7 @@ import { shareKeyType } from '../coordination/coordinators.ts';
 import { checkGroupFeature } from '../groups/group-features.ts';
 import type { Caller } from '../requests/caller.ts';
 import { type Context, handler } from '../requests/handler.ts';
-import type { ShareDependencies } from './dependencies.ts';
+import type { ShareDependencies } from '../services.ts';
 
 type DescribedGroup = DescribeShareGroupOffsetsResponseInput['groups'][number];
 

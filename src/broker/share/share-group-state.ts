@@ -7,7 +7,7 @@ import { readShareGroupStateSummary } from '#protocol/apis/read-share-group-stat
 import { writeShareGroupState } from '#protocol/apis/write-share-group-state.ts';
 import { handler } from '../requests/handler.ts';
 import { anyBroker } from '../requests/sender.ts';
-import type { ShareDependencies } from './dependencies.ts';
+import type { ShareDependencies } from '../services.ts';
 
 const access = { access: 'broker', sender: anyBroker } as const;
 const noState = { stateEpoch: 0, leaderEpoch: 0, startOffset: -1n, deliveryCompleteCount: -1, stateBatches: [] };

@@ -1,4 +1,3 @@
-import type { MetadataDelta, MetadataImage } from '#metadata';
 import { IdMap } from '#platform';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
 import type { GroupService } from '../groups/group-service.ts';
@@ -105,10 +104,6 @@ export class ShareGroups {
     } finally {
       if (this.deletions.get(groupId) === deletion) this.deletions.delete(groupId);
     }
-  }
-
-  apply(image: MetadataImage, delta: MetadataDelta): void {
-    this.coordinator.apply(image, delta);
   }
 
   close(): void {

@@ -4,7 +4,7 @@ import { KafkaError, type ResponseInput, zeroUuid } from '#protocol';
 import { type DescribeTopicPartitionsRequest, describeTopicPartitions } from '#protocol/apis/describe-topic-partitions.ts';
 import { authorizedTopicOperations, operationsNotRequested } from '../requests/authorized-operations.ts';
 import { type Context, handler } from '../requests/handler.ts';
-import type { TopicDependencies } from './dependencies.ts';
+import type { TopicDependencies } from '../services.ts';
 
 type TopicPartitionsResponse = ResponseInput<typeof describeTopicPartitions>;
 type TopicResponse = TopicPartitionsResponse['topics'][number];

@@ -4,7 +4,7 @@ import { type MetadataRequest, metadata } from '#protocol/apis/metadata.ts';
 import { advertisedControllerId } from '../membership/advertised-controller.ts';
 import { authorizedClusterOperations, authorizedTopicOperations, operationsNotRequested } from '../requests/authorized-operations.ts';
 import { type Context, handler } from '../requests/handler.ts';
-import type { TopicDependencies } from './dependencies.ts';
+import type { TopicDependencies } from '../services.ts';
 import { mayCreateTopic } from './topic-creator.ts';
 
 type MetadataResponseInput = ResponseInput<typeof metadata>;

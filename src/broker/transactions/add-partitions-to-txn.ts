@@ -2,7 +2,7 @@ import { asKafkaError, type ErrorName, type ResponseInput } from '#protocol';
 import { type AddPartitionsToTxnRequest, addPartitionsToTxn } from '#protocol/apis/add-partitions-to-txn.ts';
 import { type Context, handler } from '../requests/handler.ts';
 import { anyBroker } from '../requests/sender.ts';
-import type { TransactionDependencies } from './dependencies.ts';
+import type { TransactionDependencies } from '../services.ts';
 
 type RequestedTopics = AddPartitionsToTxnRequest['v3AndBelowTopics'];
 type Transaction = AddPartitionsToTxnRequest['transactions'][number];

@@ -3,7 +3,7 @@ import { type InitProducerIdRequest, initProducerId } from '#protocol/apis/init-
 import { auditChanges } from '../requests/audited-changes.ts';
 import { abortByFencing } from '../requests/change-descriptions.ts';
 import { type Context, handler } from '../requests/handler.ts';
-import type { TransactionDependencies } from './dependencies.ts';
+import type { TransactionDependencies } from '../services.ts';
 import { convertFencedError } from './transactions.ts';
 
 type ProducerIdResponse = ResponseInput<typeof initProducerId>;

@@ -7,7 +7,7 @@ import { endTxn } from '#protocol/apis/end-txn.ts';
 import { type ListTransactionsRequest, listTransactions } from '#protocol/apis/list-transactions.ts';
 import { offsetsTopic } from '../coordination/internal-topics.ts';
 import { type Context, handler } from '../requests/handler.ts';
-import type { TransactionDependencies } from './dependencies.ts';
+import type { TransactionDependencies } from '../services.ts';
 
 type DescribedTransaction = ResponseInput<typeof describeTransactions>['transactionStates'][number];
 

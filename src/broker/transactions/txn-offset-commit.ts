@@ -5,7 +5,7 @@ import type { TransactionVerification } from '#replication';
 import { offsetsTopic } from '../coordination/internal-topics.ts';
 import { commitExistingPartitions, topicErrorResponse } from '../groups/offset-commit.ts';
 import { type Context, handler } from '../requests/handler.ts';
-import type { TransactionDependencies } from './dependencies.ts';
+import type { TransactionDependencies } from '../services.ts';
 
 /**
  * The first TxnOffsetCommit version in which the broker, not the producer, adds the partition of __consumer_offsets to the transaction

@@ -3,7 +3,7 @@ import { asKafkaError, buildEndTransactionMarker, type ErrorName } from '#protoc
 import { type WriteTxnMarkersRequest, writeTxnMarkers } from '#protocol/apis/write-txn-markers.ts';
 import { offsetsTopic } from '../coordination/internal-topics.ts';
 import { handler } from '../requests/handler.ts';
-import type { TransactionDependencies } from './dependencies.ts';
+import type { TransactionDependencies } from '../services.ts';
 
 type TransactionMarker = WriteTxnMarkersRequest['markers'][number];
 

@@ -1,6 +1,6 @@
 import { compareClusters } from '#protocol/extensions/compare-clusters.ts';
-import { bindHandlers, type Handler, handler } from '../requests/handler.ts';
-import type { MembershipDependencies } from './dependencies.ts';
+import { handler } from '../requests/handler.ts';
+import type { MembershipDependencies } from '../services.ts';
 import { handleDescribeCluster } from './describe-cluster.ts';
 import { raftHandlers } from './raft.ts';
 
@@ -11,6 +11,4 @@ const handleCompareClusters = handler(
 );
 
 /** Handlers of the metadata quorum and of the list of brokers. */
-export function createMembershipHandlers(dependencies: MembershipDependencies): Handler[] {
-  return bindHandlers(dependencies, [handleDescribeCluster, handleCompareClusters, ...raftHandlers]);
-}
+export const membershipHandlers = [handleDescribeCluster, handleCompareClusters, ...raftHandlers];

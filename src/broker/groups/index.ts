@@ -1,9 +1,10 @@
-import { bindHandlers, type Handler } from '../requests/handler.ts';
+import type { Coordination } from '../coordination/index.ts';
+import type { BrokerServices } from '../services.ts';
 import { handleConsumerGroupDescribe } from './consumer-group-describe.ts';
 import { handleConsumerGroupHeartbeat } from './consumer-group-heartbeat.ts';
 import { handleDeleteGroups } from './delete-groups.ts';
-import type { GroupDependencies } from './dependencies.ts';
 import { handleDescribeGroups } from './describe-groups.ts';
+import { GroupService } from './group-service.ts';
 import { handleHeartbeat } from './heartbeat.ts';
 import { handleJoinGroup } from './join-group.ts';
 import { handleLeaveGroup } from './leave-group.ts';
@@ -17,22 +18,26 @@ import { handleStreamsGroupTopologyDescriptionUpdate } from './streams-group-top
 import { handleSyncGroup } from './sync-group.ts';
 
 /** Handlers of classic groups, consumer groups and streams groups, and of their committed offsets. */
-export function createGroupHandlers(dependencies: GroupDependencies): Handler[] {
-  return bindHandlers(dependencies, [
-    handleConsumerGroupDescribe,
-    handleConsumerGroupHeartbeat,
-    handleDeleteGroups,
-    handleDescribeGroups,
-    handleHeartbeat,
-    handleJoinGroup,
-    handleLeaveGroup,
-    handleListGroups,
-    handleOffsetCommit,
-    handleOffsetDelete,
-    handleOffsetFetch,
-    handleStreamsGroupDescribe,
-    handleStreamsGroupHeartbeat,
-    handleStreamsGroupTopologyDescriptionUpdate,
-    handleSyncGroup,
-  ]);
+export const groupHandlers = [
+  handleConsumerGroupDescribe,
+  handleConsumerGroupHeartbeat,
+  handleDeleteGroups,
+  handleDescribeGroups,
+  handleHeartbeat,
+  handleJoinGroup,
+  handleLeaveGroup,
+  handleListGroups,
+  handleOffsetCommit,
+  handleOffsetDelete,
+  handleOffsetFetch,
+  handleStreamsGroupDescribe,
+  handleStreamsGroupHeartbeat,
+  handleStreamsGroupTopologyDescriptionUpdate,
+  handleSyncGroup,
+];
+
+export function createGroups({ random, loader, onRebalance }: BrokerServices, coordination: Coordination): GroupService {
+  const groups = new GroupService({ ...coordination, random: random.fork('groups'), onRebalance });
+  loader.onImage((image, delta) => groups.apply(image, delta));
+  return groups;
 }

@@ -2,8 +2,6 @@ import { expect, test } from 'vitest';
 import { describeGroupHistory } from '#protocol/extensions/group-history.ts';
 import type { Caller } from '../requests/caller.ts';
 import { TestBroker } from '../testing.ts';
-import { GroupHistories } from './group-histories.ts';
-import { createActivityHandlers } from './handlers.ts';
 import type { PartitionSample } from './partition-facts.ts';
 
 test.each([
@@ -12,10 +10,10 @@ test.each([
   { denied: 'orders', expected: [] },
 ])('DescribeGroupHistory returns $expected to a client that may not describe $denied', async ({ denied, expected }) => {
   const broker = await TestBroker.start();
-  const histories = new GroupHistories(broker.clock);
+  const histories = broker.groupHistories;
   const partitions = [{ measured: { topic: 'orders', partition: 0, logEndOffset: 3n }, committedOffset: 1n } as PartitionSample];
   histories.addSamples([{ groupId: 'billing', clientIds: [], partitions }], []);
-  const handler = createActivityHandlers(broker.activity, histories, broker.clock).find(({ api }) => api === describeGroupHistory)!;
+  const handler = broker.features.handlers.find(({ api }) => api === describeGroupHistory)!;
   const caller = { mayAsFilter: (_operation: string, resource: object) => !Object.values(resource).includes(denied) } as Caller;
 
   for (const groupIds of [['billing', 'unknown'], null])

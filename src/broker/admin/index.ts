@@ -1,9 +1,7 @@
-import { bindHandlers, type Handler } from '../requests/handler.ts';
 import { handleDescribeAcls } from './acls.ts';
 import { handleAlterReplicaLogDirs } from './alter-replica-log-dirs.ts';
 import { controllerHandlers } from './controller.ts';
 import { handleDeleteRecords } from './delete-records.ts';
-import type { AdminDependencies } from './dependencies.ts';
 import { handleDescribeClientQuotas } from './describe-client-quotas.ts';
 import { handleDescribeConfigs } from './describe-configs.ts';
 import { handleDescribeLogDirs } from './describe-log-dirs.ts';
@@ -13,19 +11,17 @@ import { handleListConfigResources } from './list-config-resources.ts';
 import { handleDescribeReplicas, handleSalvageReplica } from './offline-partitions.ts';
 
 /** Handlers of admin requests, and of the other requests for the controller. */
-export function createAdminHandlers(dependencies: AdminDependencies): Handler[] {
-  return bindHandlers(dependencies, [
-    handleDescribeAcls,
-    handleAlterReplicaLogDirs,
-    ...controllerHandlers,
-    handleDeleteRecords,
-    handleDescribeClientQuotas,
-    handleDescribeConfigs,
-    handleDescribeLogDirs,
-    handleDescribeProducers,
-    handleDescribeUserScramCredentials,
-    handleListConfigResources,
-    handleDescribeReplicas,
-    handleSalvageReplica,
-  ]);
-}
+export const adminHandlers = [
+  handleDescribeAcls,
+  handleAlterReplicaLogDirs,
+  ...controllerHandlers,
+  handleDeleteRecords,
+  handleDescribeClientQuotas,
+  handleDescribeConfigs,
+  handleDescribeLogDirs,
+  handleDescribeProducers,
+  handleDescribeUserScramCredentials,
+  handleListConfigResources,
+  handleDescribeReplicas,
+  handleSalvageReplica,
+];

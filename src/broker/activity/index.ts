@@ -1,19 +1,15 @@
-import type { Clock } from '#platform';
 import { KafkaError } from '#protocol';
 import { type ActivityReports, brokerReport } from '#protocol/extensions/broker-report.ts';
 import { describeGroupHistory } from '#protocol/extensions/group-history.ts';
-import { bindHandlers, type Handler, handler } from '../requests/handler.ts';
+import { handler } from '../requests/handler.ts';
 import { anyBroker } from '../requests/sender.ts';
-import type { BrokerActivity } from './activity.ts';
-import type { GroupHistories } from './group-histories.ts';
-
-export type ReportSource = Pick<BrokerActivity, 'report'>;
+import type { Uses } from '../services.ts';
 
 /** BrokerReport: returns a report about this broker to the broker that serves the web console. */
 const handleBrokerReport = handler(
   brokerReport,
   { versions: '0', access: 'broker', sender: anyBroker },
-  async ({ name, query }, _context, activity: ReportSource) => {
+  async ({ name, query }, _context, { activity }: Uses<'activity'>) => {
     const report = await activity.report(name as keyof ActivityReports, parseQuery(query));
     return { errorCode: 'NONE' as const, report: Buffer.from(JSON.stringify(report)) };
   },
@@ -23,7 +19,7 @@ const handleBrokerReport = handler(
 const handleDescribeGroupHistory = handler(
   describeGroupHistory,
   { versions: '0', access: 'per resource' },
-  async ({ groupIds, maxSamples }, { caller }, { groupHistories, clock }: { groupHistories: GroupHistories; clock: Clock }) => {
+  async ({ groupIds, maxSamples }, { caller }, { groupHistories, clock }: Uses<'groupHistories'>) => {
     const histories = await clock.scheduler.map(groupIds ?? groupHistories.groupsThatWait(), (group) => {
       const mayDescribe =
         caller.mayAsFilter('describe', { group }) &&
@@ -35,9 +31,7 @@ const handleDescribeGroupHistory = handler(
 );
 
 /** Handlers for the web console, and for the diagnosis of lag. */
-export function createActivityHandlers(activity: ReportSource, groupHistories: GroupHistories, clock: Clock): Handler[] {
-  return [...bindHandlers(activity, [handleBrokerReport]), ...bindHandlers({ groupHistories, clock }, [handleDescribeGroupHistory])];
-}
+export const activityHandlers = [handleBrokerReport, handleDescribeGroupHistory];
 
 /** @throws KafkaError INVALID_REQUEST */
 function parseQuery(query: Buffer): object {

@@ -1,0 +1,24 @@
+import { awaitBackup, takeBackupCut } from '#protocol/extensions/backup.ts';
+import { describeBackup } from '#protocol/extensions/describe-backup.ts';
+import { handler } from '../requests/handler.ts';
+import type { Uses } from '../services.ts';
+
+const handleTakeBackupCut = handler(
+  takeBackupCut,
+  { versions: '0', access: 'broker', sender: ({ brokerId }) => brokerId },
+  (request, _context, { backup }: Uses<'backup'>) => backup.participant.handle(request),
+);
+
+const handleAwaitBackup = handler(
+  awaitBackup,
+  { versions: '0', access: 'broker', sender: ({ brokerId }) => brokerId },
+  ({ timeoutMs }, _context, { backup }: Uses<'backup'>) => backup.awaitUpload(timeoutMs),
+);
+
+const handleDescribeBackup = handler(
+  describeBackup,
+  { versions: '0', access: 'describe cluster', location: 'controller' },
+  ({ includeBrokers }, _context, { backup }: Uses<'backup'>) => backup.monitor.describe(includeBrokers),
+);
+
+export const backupHandlers = [handleTakeBackupCut, handleAwaitBackup, handleDescribeBackup];

@@ -1,0 +1,11 @@
+import type { BrokerServices } from '../services.ts';
+import { SchemaService } from './schema-service.ts';
+
+/** Creates the schema registry of a broker. It has no handlers, because clients reach it over HTTP. */
+export function createSchemas(services: BrokerServices): SchemaService {
+  const { nodeId, clock, random, log, configs, image, settings, hasBrokerSession, client, loader } = services;
+  const common = { nodeId, clock, log, configs, image, hasBrokerSession, client };
+  const schemas = new SchemaService({ ...common, random: random.fork('schemas'), maxBytes: settings.memory.schemaBytes });
+  loader.onImage(() => schemas.apply());
+  return schemas;
+}

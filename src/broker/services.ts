@@ -1,0 +1,109 @@
+/** Everything that a feature of the broker can use, and the part of it that the handlers of each feature get. */
+import type { Cluster } from '#client';
+import type { StateMemory, TransactionService } from '#coordinators';
+import type { ControllerService, EffectiveConfigs, MetadataLoader } from '#metadata';
+import type { Clock, Logger, Random } from '#platform';
+import type { Raft } from '#raft';
+import type { LocalLogs, LocalPartitions, ReplicaManager, ReplicationThrottle } from '#replication';
+import type { SchemaCodecs } from '#schemas';
+import type { AuditLog, Authorizer, BrokerAuthenticator, ClientLogins, ClusterCertificates } from '#security';
+import type { LogDirectory } from '#storage';
+import type { MemoryAccount, MemoryBudget } from '#transport';
+import type { ReportSource } from './activity/activity.ts';
+import type { GroupHistories } from './activity/group-histories.ts';
+import type { BackupService } from './bucket/backup-service.ts';
+import type { ClientMetrics } from './client-metrics/client-metrics.ts';
+import type { Coordinators } from './coordination/coordinators.ts';
+import type { FetchPositions } from './fetch/fetch-positions.ts';
+import type { FetchSessions } from './fetch/fetch-sessions.ts';
+import type { GoalService } from './goals/goal-runner.ts';
+import type { GroupService, GroupServiceOptions } from './groups/group-service.ts';
+import type { AdvertisedCluster } from './membership/advertised-controller.ts';
+import type { DeadBrokerDetector } from './membership/dead-broker-detector.ts';
+import type { IdentityCheck } from './membership/identity-check.ts';
+import type { ClientQuotas } from './quotas/client-quotas.ts';
+import type { Dispatcher } from './requests/dispatcher.ts';
+import type { AdvertisedBrokers } from './requests/leader-hints.ts';
+import type { StartupSettings } from './settings.ts';
+import type { ShareGroups } from './share/share-groups.ts';
+import type { NewTopics } from './topics/new-topics.ts';
+import type { TopicCreator } from './topics/topic-creator.ts';
+import type { ProducerIdBlock, ProducerIdManager } from './transactions/producer-id-manager.ts';
+import type { TransactionVerifier } from './transactions/transaction-verifier.ts';
+
+/** The parts of a broker on which its features are built. `Broker` and `TestBroker` provide them. */
+export interface BrokerServices extends AdvertisedCluster, Pick<GroupServiceOptions, 'onRebalance' | 'onFatalError'> {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+  readonly configs: EffectiveConfigs;
+  readonly settings: StartupSettings;
+  readonly loader: Pick<MetadataLoader, 'onImage'>;
+  readonly logDirectory: LogDirectory;
+  readonly raft: Raft;
+  readonly controller: Pick<ControllerService, 'handle'>;
+  readonly identityCheck: Pick<IdentityCheck, 'respond'>;
+  readonly goals: Pick<GoalService, 'runner'>;
+  readonly backup: Pick<BackupService, 'participant' | 'monitor' | 'awaitUpload'>;
+  readonly replicaManager: ReplicaManager;
+  readonly deadBrokerDetector: Pick<DeadBrokerDetector, 'heartbeatReceived' | 'isKnownToBeDead'>;
+  readonly newTopics: NewTopics;
+  /** Memory for requests and responses. */
+  readonly memory: MemoryBudget;
+  readonly quotas: ClientQuotas;
+  readonly audit: AuditLog;
+  readonly authorizer: Authorizer;
+  readonly clientLogins: ClientLogins;
+  readonly brokerAuthenticator: Pick<BrokerAuthenticator, 'isAddressOf'>;
+  /** Undefined unless the cluster has its own CA (`--secure`). */
+  readonly certificates?: ClusterCertificates | undefined;
+  readonly activity: ReportSource;
+  readonly groupHistories: GroupHistories;
+  /** Whether this broker's session with the controller is still active. */
+  readonly hasBrokerSession: () => boolean;
+  /** Requests a block of producer ids from the controller. */
+  readonly allocateProducerIds: () => Promise<ProducerIdBlock>;
+  readonly dispatcher: () => Dispatcher;
+  /** Sends requests with the rights of this broker. */
+  readonly client: () => Cluster;
+  /** Replaces the memory limit of all groups and transactions in tests. */
+  readonly stateMemory?: StateMemory;
+  /** Replaces the schemas of the registry in tests. */
+  readonly schemaCodecs?: (() => Promise<SchemaCodecs>) | undefined;
+}
+
+/** The services of the broker, and the parts that its features have built from them. */
+interface AllServices extends BrokerServices {
+  readonly partitions: LocalPartitions;
+  readonly localLogs: Pick<LocalLogs, 'summarize' | 'salvage'>;
+  /** The replication quota for records that this broker sends to followers (KIP-73). */
+  readonly replicationThrottle: ReplicationThrottle;
+  /** Memory for responses. */
+  readonly responses: MemoryAccount;
+  readonly coordinators: Coordinators;
+  readonly groups: GroupService;
+  readonly share: ShareGroups;
+  readonly producerIds: ProducerIdManager;
+  readonly transactions: TransactionService;
+  readonly transactionVerifier: TransactionVerifier;
+  readonly topicCreator: TopicCreator;
+  readonly fetchSessions: FetchSessions;
+  readonly fetchPositions: FetchPositions;
+  readonly clientMetrics: ClientMetrics;
+}
+
+/** The dependencies of a handler: these services, and the basic ones. */
+export type Uses<Name extends keyof AllServices> = Pick<AllServices, Name | 'nodeId' | 'clock' | 'log' | 'configs' | 'image'>;
+
+export type AdminDependencies = Uses<'controller' | 'partitions' | 'localLogs' | 'logDirectory' | 'quotas' | 'deadBrokerDetector'>;
+export type FetchDependencies = AdvertisedBrokers &
+  Uses<'raft' | 'partitions' | 'fetchSessions' | 'fetchPositions' | 'replicationThrottle' | 'quotas' | 'responses'>;
+export type GroupDependencies = Uses<'audit' | 'groups' | 'share' | 'topicCreator'>;
+export type LoginDependencies = Uses<'audit' | 'clientLogins' | 'certificates'>;
+export type MembershipDependencies = AdvertisedCluster & Uses<'raft' | 'identityCheck' | 'brokerAuthenticator'>;
+export type ShareDependencies = AdvertisedBrokers &
+  Uses<'random' | 'partitions' | 'groups' | 'share' | 'topicCreator' | 'responses' | 'hasBrokerSession'>;
+export type TopicDependencies = AdvertisedCluster & Uses<'partitions' | 'deadBrokerDetector' | 'topicCreator'>;
+export type TransactionDependencies = Uses<
+  'audit' | 'partitions' | 'coordinators' | 'groups' | 'transactions' | 'transactionVerifier' | 'producerIds' | 'topicCreator'
+>;
