@@ -5,6 +5,7 @@ import type { Peer } from '#transport';
 import { EpochTrust } from './epoch-trust.ts';
 import type { ClusterFormation } from './formation.ts';
 import { isRepaired } from './repair.ts';
+import type { KnownLeader, RaftState, RequestSender, StateTransitions } from './state.ts';
 import type {
   ElectionState,
   EpochEnd,
@@ -12,58 +13,12 @@ import type {
   RaftConfig,
   RaftEffect,
   RaftRequest,
-  RaftResponse,
   ReplicaKey,
   ResponseBase,
   SnapshotId,
   Voter,
 } from './types.ts';
 import { findVoter, majorityOf, type VoterHistory, zeroDirectoryId } from './voters.ts';
-
-/** The leader of the current epoch, as far as this node knows. */
-export interface KnownLeader {
-  readonly id: number;
-  readonly address: Address | undefined;
-}
-
-export type StateName = 'unattached' | 'follower' | 'prospective' | 'candidate' | 'leader' | 'resigned';
-
-/** A state of the KRaft state machine, such as follower or leader. RaftNode holds the current state. */
-export interface RaftState {
-  readonly name: StateName;
-  readonly leader: KnownLeader | undefined;
-  readonly votedFor: ReplicaKey | undefined;
-  /** Monotonic time at which `tick` must be called next. */
-  deadline(): number;
-  tick(): void;
-  /** Whether a node in this state grants pre-votes to candidates with an up-to-date log. */
-  readonly grantsPreVote: boolean;
-  /** Handles the response to a request that this state has sent. Not called after the node has left the state. */
-  handleResponse(request: RaftRequest, response: RaftResponse, from: Address): void;
-  /** Called when a request that this state has sent failed or timed out. `refused` is true if the peer refused the connection. */
-  handleFailure(request: RaftRequest, refused: boolean, to: Address): void;
-  /** Called after a flush of the log. `log.flushedOffset` may have advanced. */
-  flushed(): void;
-  /** Called before the node enters another state. */
-  leave(): void;
-}
-
-/** Functions that move the node to another state, such as follower or candidate. */
-export interface StateTransitions {
-  /** @param electionAt monotonic time at which this node starts an election, if it can be a candidate */
-  unattached(epoch: number, electionAt?: number): void;
-  follower(epoch: number, leader: { readonly id: number; readonly address: Address }): void;
-  prospective(): void;
-  candidate(): void;
-  leader(granting: readonly Voter[]): void;
-  resigned(): void;
-}
-
-/** Sends Raft requests and handles their responses. Implemented by each RaftState and by the peer discovery. */
-export interface RequestSender {
-  handleResponse(request: RaftRequest, response: RaftResponse, from: Address): void;
-  handleFailure(request: RaftRequest, refused: boolean, to: Address): void;
-}
 
 interface OutstandingRequest {
   readonly requester: RequestSender;

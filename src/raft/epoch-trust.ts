@@ -1,6 +1,7 @@
 import { type Address, isSameAddress, TokenBucket } from '#platform';
 import type { ErrorName } from '#protocol';
-import type { RaftContext } from './context.ts';
+import type { ClusterFormation } from './formation.ts';
+import type { NodeView } from './state.ts';
 import type { ElectionRequest, RaftResponse, ResponseBase } from './types.ts';
 import { VoteRequestCheck } from './vote-request-check.ts';
 import { findVoter, isSameReplica } from './voters.ts';
@@ -16,6 +17,8 @@ const votersTurnTimeouts = 4;
 /** How long strangers are then heard, in election timeouts. One election must fit into this time. */
 const strangersTurnTimeouts = 2;
 
+type TrustContext = NodeView & { readonly formation: ClusterFormation };
+
 /**
  * Decides which requests and responses may change the epoch, the vote or the leader of this node (R15).
  *
@@ -24,7 +27,7 @@ const strangersTurnTimeouts = 2;
  * docs/internals/raft.md, "Requests of non-voters".
  */
 export class EpochTrust {
-  readonly #context: RaftContext;
+  readonly #context: TrustContext;
   readonly #voterEpochs = new TokenBucket(voterBurstEpochs / epochsPerSecond);
   readonly #strangerEpochs = new TokenBucket(strangerBurstEpochs / epochsPerSecond);
   #observedEpoch: number | undefined;
@@ -32,7 +35,7 @@ export class EpochTrust {
   #lastProgressAt = 0;
   #strangersTurnEndsAt = Number.NEGATIVE_INFINITY;
 
-  constructor(context: RaftContext) {
+  constructor(context: TrustContext) {
     this.#context = context;
   }
 

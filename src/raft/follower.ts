@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { type Address, isSameAddress } from '#platform';
-import type { RaftContext, RaftState } from './context.ts';
+import type { RaftContext } from './context.ts';
 import { explainLostMetadata } from './lost-metadata.ts';
 import { SnapshotFetch } from './snapshot-fetch.ts';
+import type { RaftState } from './state.ts';
 import type { BatchInfo, RaftFetchResponse, RaftRequest, RaftResponse, ReplicaKey, ResponseBase, SnapshotId, Voter } from './types.ts';
 import { findVoter, isSameReplica } from './voters.ts';
 

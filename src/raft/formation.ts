@@ -1,7 +1,8 @@
 import { type Address, backoffMs, isDnsName, isSameAddress } from '#platform';
+import type { Peer as Recipient } from '#transport';
 import { clusterIdOf } from './cluster-id.ts';
-import type { RaftContext, RequestSender } from './context.ts';
-import type { DiscoveryResponse, FormationState, RaftRequest, RaftResponse, ReplicaKey, Voter } from './types.ts';
+import type { NodeView, RequestSender, StateTransitions } from './state.ts';
+import type { DiscoveryResponse, FormationState, RaftEffect, RaftRequest, RaftResponse, ReplicaKey, Voter } from './types.ts';
 import { isSameReplica, majorityOf } from './voters.ts';
 
 /** Discovery interval during the first second, so that brokers that start together find each other quickly. */
@@ -32,13 +33,23 @@ interface Peer {
   nextRequestAt: number;
 }
 
+/** The members of RaftContext with which peer discovery acts. */
+interface FormationContext extends NodeView {
+  readonly peers: readonly Address[];
+  readonly transitionTo: StateTransitions;
+  clusterId: string | undefined;
+  initialVotersCommitted: boolean;
+  emit(effect: RaftEffect): void;
+  send(requester: RequestSender, to: Recipient, request: RaftRequest): void;
+}
+
 /**
  * Peer discovery: joins an existing cluster or forms a new one, given only the addresses in `--peers`. Until a node knows that the first
  * VotersRecord is committed, elections and commits need a majority of all brokers in `--peers`, running or not. Therefore, the brokers
  * cannot form two separate clusters. For the proof see docs/internals/raft.md, "Forming a cluster".
  */
 export class ClusterFormation implements RequestSender {
-  readonly #context: RaftContext;
+  readonly #context: FormationContext;
   readonly #peers: readonly Peer[];
   readonly #startedAt: number;
   #persisted: FormationState | undefined;
@@ -47,7 +58,7 @@ export class ClusterFormation implements RequestSender {
   #elections = 0;
   #maxVotersSeen = 0;
 
-  constructor(context: RaftContext, remembered: FormationState | undefined, now: number) {
+  constructor(context: FormationContext, remembered: FormationState | undefined, now: number) {
     this.#context = context;
     this.#persisted = remembered;
     this.#startedAt = now;

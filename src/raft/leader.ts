@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import type { Address } from '#platform';
 import { AutoJoin } from './auto-join.ts';
-import type { KnownLeader, RaftContext, RaftState } from './context.ts';
+import type { RaftContext } from './context.ts';
 import { ReplicaProgress } from './replica-progress.ts';
+import type { KnownLeader, RaftState } from './state.ts';
 import type {
   ControlRecord,
   EpochEnd,

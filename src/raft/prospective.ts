@@ -1,4 +1,5 @@
-import type { KnownLeader, RaftContext, RaftState } from './context.ts';
+import type { RaftContext } from './context.ts';
+import type { KnownLeader, RaftState } from './state.ts';
 import type { RaftRequest, RaftResponse, ReplicaKey } from './types.ts';
 import { requestVotes, VoteCounter } from './votes.ts';
 

@@ -1,13 +1,14 @@
 import type { Address, Random } from '#platform';
 import { KafkaError } from '#protocol';
 import { Candidate } from './candidate.ts';
-import { type KnownLeader, RaftContext, type RaftState, type StateName } from './context.ts';
+import { RaftContext } from './context.ts';
 import { Follower } from './follower.ts';
 import { ClusterFormation } from './formation.ts';
 import { Leader } from './leader.ts';
 import { Prospective } from './prospective.ts';
 import { handleRequest } from './requests.ts';
 import { Resigned } from './resigned.ts';
+import type { KnownLeader, RaftState, StateName } from './state.ts';
 import type {
   ElectionState,
   EpochEnd,

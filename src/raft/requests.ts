@@ -1,6 +1,7 @@
 import type { ErrorName } from '#protocol';
-import type { RaftContext, RaftState } from './context.ts';
+import type { RaftContext } from './context.ts';
 import { Leader } from './leader.ts';
+import type { RaftState } from './state.ts';
 import type {
   BeginQuorumEpochMessage,
   ElectionRequest,

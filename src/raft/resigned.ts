@@ -1,4 +1,5 @@
-import type { RaftContext, RaftState } from './context.ts';
+import type { RaftContext } from './context.ts';
+import type { RaftState } from './state.ts';
 import type { EndQuorumEpochMessage, ReplicaKey, Voter } from './types.ts';
 
 /** The resigned state: this node was the leader of the current epoch. After one election timeout it takes part in elections again. */

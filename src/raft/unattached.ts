@@ -1,5 +1,6 @@
 import type { Peer } from '#transport';
-import type { RaftContext, RaftState } from './context.ts';
+import type { RaftContext } from './context.ts';
+import type { RaftState } from './state.ts';
 import type { RaftRequest, RaftResponse, ReplicaKey } from './types.ts';
 import { isSameReplica } from './voters.ts';
 

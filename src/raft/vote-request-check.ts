@@ -1,13 +1,13 @@
-import type { RaftContext } from './context.ts';
+import type { NodeView } from './state.ts';
 import type { VoteMessage } from './types.ts';
 import { isSameReplica } from './voters.ts';
 
 /** Decides whether this node grants a vote request. */
 export class VoteRequestCheck {
-  readonly context: RaftContext;
+  readonly context: NodeView;
   readonly request: VoteMessage;
 
-  constructor(context: RaftContext, request: VoteMessage) {
+  constructor(context: NodeView, request: VoteMessage) {
     this.context = context;
     this.request = request;
   }

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { isSameAddress } from '#platform';
 import type { ErrorName } from '#protocol';
-import type { KnownLeader, RaftContext, RequestSender } from './context.ts';
+import type { RaftContext } from './context.ts';
 import type { ReplicaProgress } from './replica-progress.ts';
+import type { KnownLeader, RequestSender } from './state.ts';
 import type { AddVoterMessage, RaftRequest, RemoveVoterMessage, ReplicaKey, UpdateVoterMessage, Voter } from './types.ts';
 import { findVoter, isSameReplica, sortById } from './voters.ts';
 
