@@ -2,9 +2,7 @@ import type { AclImage, MetadataImage } from '#metadata';
 import type { KafkaError } from '#protocol';
 import type { CurrentTime, Decision, DecisionContext, DeferredResponse, RequestId, StateMemory } from '../runtime/index.ts';
 import type { GroupConfig, ModernGroupConfig, StreamsGroupConfig } from './config.ts';
-import type { Group } from './group.ts';
 import type { GroupRecord } from './records.ts';
-import type { GroupTimers } from './timers.ts';
 
 /**
  * Returns the existing topics whose full name matches an RE2 regular expression. Returns undefined while the search is still running.
@@ -16,9 +14,18 @@ export type TopicsImage = MetadataImage['topics'];
 
 export type GroupDecision<Response> = Decision<Response, GroupRecord>;
 
+export type GroupType = 'classic' | 'consumer' | 'share' | 'streams';
+
+/** The methods of GroupTimers that a decision may call. */
+interface Timers {
+  set(name: string, at: number, action: (builder: DecisionBuilder) => void): void;
+  cancel(name: string): (() => void) | undefined;
+  has(name: string): boolean;
+}
+
 /** Settings, topics and timers that the coordinator provides to its groups. */
 export interface GroupServices {
-  readonly timers: GroupTimers;
+  readonly timers: Timers;
   readonly config: GroupConfig;
   /** Limits the state of all groups and transactions on this broker. */
   readonly memory: StateMemory;
@@ -30,7 +37,7 @@ export interface GroupServices {
   configOf(groupId: string): ModernGroupConfig;
   shareConfigOf(groupId: string): ModernGroupConfig;
   streamsConfigOf(groupId: string): StreamsGroupConfig;
-  groupOf(groupId: string): Group | undefined;
+  groupOf(groupId: string): { readonly type: GroupType; readonly isEmpty: boolean } | undefined;
   /** Offset in the metadata log up to which {@link topics} is current. */
   readonly metadataVersion: bigint;
   readonly matchTopics: MatchTopics;

@@ -1,8 +1,6 @@
 import type { AclImage } from '#metadata';
 import { KafkaError } from '#protocol';
 import type { CoordinatorCore, DecisionContext, EndTransactionMarker, RecordPosition, StateMemory, StateSize } from '../runtime/index.ts';
-import { ShareGroup } from '../share/group/share-group.ts';
-import { ShareRequests } from '../share/group/share-requests.ts';
 import { ClassicGroup } from './classic/classic-group.ts';
 import type { GroupConfig, ModernGroupConfig, StreamsGroupConfig } from './config.ts';
 import { ConsumerGroup } from './consumer/consumer-group.ts';
@@ -14,6 +12,8 @@ import { checkGroupId, GroupRegistry } from './group-registry.ts';
 import { MemberRequests } from './member-requests.ts';
 import { type OffsetsOfGroup, offsetTombstone } from './offsets.ts';
 import type { GroupRecord } from './records.ts';
+import { ShareGroup } from './share/share-group.ts';
+import { ShareRequests } from './share/share-requests.ts';
 import { StreamsRequests } from './streams/streams-requests.ts';
 import { GroupTimers } from './timers.ts';
 

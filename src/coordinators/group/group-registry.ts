@@ -1,13 +1,13 @@
 import { IdMap } from '#platform';
 import { KafkaError } from '#protocol';
 import { type DecisionContext, type EndTransactionMarker, type RecordPosition, StateSize } from '../runtime/index.ts';
-import { ShareGroup } from '../share/group/share-group.ts';
 import { ClassicGroup } from './classic/classic-group.ts';
 import { ConsumerGroup } from './consumer/consumer-group.ts';
 import { DecisionBuilder, type GroupServices } from './decision-builder.ts';
 import type { Group } from './group.ts';
 import { GroupOffsetStore } from './offsets.ts';
 import type { ConsumerGroupRecord, GroupRecord, ShareGroupRecord, StreamsGroupRecord } from './records.ts';
+import { ShareGroup } from './share/share-group.ts';
 import { StreamsGroup } from './streams/streams-group.ts';
 
 /** All groups in one partition of `__consumer_offsets`, with their committed offsets. Replayed records create, change and delete groups. */

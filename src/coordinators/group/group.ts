@@ -1,5 +1,5 @@
 import type { StateSize } from '../runtime/index.ts';
-import type { DecisionBuilder } from './decision-builder.ts';
+import type { DecisionBuilder, GroupType } from './decision-builder.ts';
 import type { GroupRecord } from './records.ts';
 
 /** The group member, or other client, that sent an offset commit. */
@@ -12,7 +12,7 @@ export interface OffsetCommitter {
 
 /** Common interface of classic groups, consumer groups, share groups and streams groups. */
 export interface Group {
-  readonly type: 'classic' | 'consumer' | 'share' | 'streams';
+  readonly type: GroupType;
   readonly groupId: string;
   /** Memory of the group without its committed offsets. */
   readonly stateSize: StateSize;

@@ -5,7 +5,8 @@ import type { JoinGroupRequest, JoinGroupResponseInput } from '#protocol/apis/jo
 import type { SyncGroupRequest, SyncGroupResponseInput } from '#protocol/apis/sync-group.ts';
 import type { DecisionContext } from '../runtime/index.ts';
 import { ClassicGroup } from './classic/classic-group.ts';
-import { type Caller, joinClassicGroup, parseJoinRequest, type Subscriber } from './classic/join-group.ts';
+import { joinClassicGroup } from './classic/join-group.ts';
+import { type Caller, parseJoinRequest, type Subscriber } from './classic/join-request.ts';
 import { type LeavingMember, leaveClassicGroup } from './classic/leave-group.ts';
 import { discardClassicGroup, prepareRebalance } from './classic/rebalance.ts';
 import { restartSessionTimeout } from './classic/sessions.ts';

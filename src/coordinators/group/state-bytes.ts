@@ -1,7 +1,7 @@
-import type { ShareMember } from '../share/group/member.ts';
 import type { ClassicMember, MemberProtocol } from './classic/member.ts';
 import type { ConsumerMember } from './consumer/member.ts';
 import type { Assignment } from './modern/assignment.ts';
+import type { ShareMember } from './share/member.ts';
 import type { StreamsMember, TaskOffsets } from './streams/member.ts';
 import type { Topology } from './streams/topology/topology.ts';
 

@@ -10,7 +10,7 @@ import { bytesOfClassicMember, bytesOfGroup } from '../state-bytes.ts';
 import { type ClassicMember, type MemberProtocol, protocolMetadataOf } from './member.ts';
 import { PendingMembers } from './pending-members.ts';
 import { ProtocolSupport } from './protocol-support.ts';
-import type { ClassicState, ClassicStateName } from './state.ts';
+import type { ClassicState, ClassicStateName, RebalancingGroup } from './state.ts';
 import { completingRebalance } from './states/completing-rebalance.ts';
 import { empty } from './states/empty.ts';
 import { preparingRebalance } from './states/preparing-rebalance.ts';
@@ -28,7 +28,7 @@ const emptyBuffer = Buffer.alloc(0);
  * A classic consumer group. One of its members, the group leader, computes the assignment for all members. The group is written to
  * `__consumer_offsets` only when it is stable or empty. If the coordinator moves during a rebalance, the members must therefore rejoin.
  */
-export class ClassicGroup implements Group {
+export class ClassicGroup implements Group, RebalancingGroup {
   readonly type = 'classic';
   readonly groupId: string;
   readonly stateSize = new StateSize();

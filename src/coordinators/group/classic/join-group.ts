@@ -1,69 +1,23 @@
 import { KafkaError } from '#protocol';
-import type { JoinGroupRequest } from '#protocol/apis/join-group.ts';
 import type { DecisionBuilder } from '../decision-builder.ts';
 import { bytesOfClassicMember } from '../state-bytes.ts';
-import type { ClassicGroup } from './classic-group.ts';
-import type { ClassicMember, MemberProtocol } from './member.ts';
+import type { JoinRequest } from './join-request.ts';
+import type { ClassicMember } from './member.ts';
 import { startPendingMemberTimeout } from './pending-members.ts';
 import { joinErrorResponse } from './responses.ts';
 import { cancelSessionTimeout, restartSessionTimeout } from './sessions.ts';
+import type { RebalancingGroup } from './state.ts';
 
 /** Maximum number of characters of the client id or instance id in a member id. */
 const maxNameInMemberId = 10_000;
 
 const noAssignment = Buffer.alloc(0);
 
-/** Client id and address of the client that sent a request. */
-export interface Caller {
-  readonly clientId: string;
-  /** The client's address in Kafka's format, such as `/127.0.0.1`. */
-  readonly clientHost: string;
-}
-
-/** A caller that can subscribe to a regular expression. */
-export interface Subscriber extends Caller {
-  /** Whether the caller may describe a topic. A regular expression matches only these topics. */
-  mayDescribe(topic: string): boolean;
-}
-
-/** A decoded JoinGroup request, with the features that its version supports. */
-export interface JoinRequest extends Caller {
-  readonly memberId: string;
-  readonly groupInstanceId: string | null;
-  readonly sessionTimeoutMs: number;
-  readonly rebalanceTimeoutMs: number;
-  readonly protocolType: string;
-  readonly protocols: readonly MemberProtocol[];
-  /**
-   * True for JoinGroup version 4 and later: a new member first gets a member id, and joins with a second request. In older versions, a
-   * client that loses the response and retries joins as two members (KIP-394).
-   */
-  readonly requiresMemberId: boolean;
-  /** True for JoinGroup version 9 and later: the response can tell a restarted group leader not to compute a new assignment (KIP-814). */
-  readonly canSkipAssignment: boolean;
-}
-
-export function parseJoinRequest(request: JoinGroupRequest, caller: Caller, apiVersion: number): JoinRequest {
-  const { memberId, groupInstanceId, sessionTimeoutMs, protocolType } = request;
-  return {
-    ...caller,
-    memberId,
-    groupInstanceId,
-    sessionTimeoutMs,
-    rebalanceTimeoutMs: request.rebalanceTimeoutMs < 0 ? sessionTimeoutMs : request.rebalanceTimeoutMs,
-    protocolType,
-    // Copies the metadata, so that the network buffer can be released.
-    protocols: request.protocols.map(({ name, metadata }) => ({ name, metadata: Buffer.from(metadata) })),
-    requiresMemberId: apiVersion >= 4,
-    canSkipAssignment: apiVersion >= 9,
-  };
-}
-
 /**
  * Processes JoinGroup for a classic group. The response is sent when all members have joined or the rebalance timeout expires.
  * @throws KafkaError if the group rejects the member
  */
-export function joinClassicGroup(group: ClassicGroup, join: JoinRequest, builder: DecisionBuilder): void {
+export function joinClassicGroup(group: RebalancingGroup, join: JoinRequest, builder: DecisionBuilder): void {
   if (!group.supportsProtocols(join.protocolType, join.protocols)) {
     group.pendingMemberIds.delete(join.memberId);
     throw new KafkaError(
@@ -93,11 +47,11 @@ export function joinClassicGroup(group: ClassicGroup, join: JoinRequest, builder
  * Finds the group member that sent a JoinGroup request. Returns undefined if the client is new to the group. A restarted static member
  * sends no member id, so it is found by its instance id.
  */
-function findExistingMember(group: ClassicGroup, { memberId, groupInstanceId }: JoinRequest): ClassicMember | undefined {
+function findExistingMember(group: RebalancingGroup, { memberId, groupInstanceId }: JoinRequest): ClassicMember | undefined {
   return group.members.get(memberId === '' ? (group.memberIdByInstanceId.get(groupInstanceId ?? '') ?? '') : memberId);
 }
 
-function joinNewMember(group: ClassicGroup, join: JoinRequest, builder: DecisionBuilder): void {
+function joinNewMember(group: RebalancingGroup, join: JoinRequest, builder: DecisionBuilder): void {
   const { groupInstanceId } = join;
   if (groupInstanceId !== null) {
     const memberId = createMemberId(groupInstanceId, builder);
@@ -124,13 +78,13 @@ function createMemberId(name: string, builder: DecisionBuilder): string {
   return `${name.slice(0, maxNameInMemberId).toWellFormed()}-${builder.services.generateMemberId()}`;
 }
 
-function joinPendingMember(group: ClassicGroup, join: JoinRequest, builder: DecisionBuilder): void {
+function joinPendingMember(group: RebalancingGroup, join: JoinRequest, builder: DecisionBuilder): void {
   if (join.groupInstanceId !== null)
     throw new KafkaError('INVALID_REQUEST', 'a static member must send its first JoinGroup without a member id');
   addMember(group, join.memberId, join, builder);
 }
 
-function addMember(group: ClassicGroup, memberId: string, join: JoinRequest, builder: DecisionBuilder): void {
+function addMember(group: RebalancingGroup, memberId: string, join: JoinRequest, builder: DecisionBuilder): void {
   const { groupInstanceId, clientId, clientHost, rebalanceTimeoutMs, sessionTimeoutMs, protocols } = join;
   const member: ClassicMember = {
     memberId,
@@ -153,7 +107,7 @@ function addMember(group: ClassicGroup, memberId: string, join: JoinRequest, bui
 
 /** Replaces a restarted static member with its new incarnation, and fences the old incarnation (G6). */
 function replaceStaticMember(
-  group: ClassicGroup,
+  group: RebalancingGroup,
   previous: ClassicMember,
   memberId: string,
   join: JoinRequest,
@@ -166,7 +120,7 @@ function replaceStaticMember(
 }
 
 /** Stores the protocols and timeouts of a JoinGroup request, and keeps the request pending until all members have joined. */
-export function waitForJoin(group: ClassicGroup, member: ClassicMember, join: JoinRequest, builder: DecisionBuilder): void {
+export function waitForJoin(group: RebalancingGroup, member: ClassicMember, join: JoinRequest, builder: DecisionBuilder): void {
   // A member sends JoinGroup again if it has lost the connection of its earlier JoinGroup. So complete the earlier request with an error.
   builder.respondTo(member.pendingJoinId, joinErrorResponse('REBALANCE_IN_PROGRESS', member.memberId));
   member.pendingJoinId = builder.requestId;

@@ -2,9 +2,9 @@ import { IdSet } from '#platform';
 import type { StateSize } from '../../runtime/index.ts';
 import type { DecisionBuilder } from '../decision-builder.ts';
 import { bytesOfPendingMember } from '../state-bytes.ts';
-import type { ClassicGroup } from './classic-group.ts';
 import { completeRebalanceIfAllJoined } from './rebalance.ts';
 import { cancelSessionTimeout, sessionTimerName } from './sessions.ts';
+import type { RebalancingGroup } from './state.ts';
 
 /** Member ids whose clients have not joined the group yet. Counts their memory. */
 export class PendingMembers extends IdSet<string> {
@@ -28,14 +28,19 @@ export class PendingMembers extends IdSet<string> {
 }
 
 /** Expires a new member id if the client does not join the group with it within the session timeout (KIP-394). */
-export function startPendingMemberTimeout(group: ClassicGroup, memberId: string, sessionTimeoutMs: number, builder: DecisionBuilder): void {
+export function startPendingMemberTimeout(
+  group: RebalancingGroup,
+  memberId: string,
+  sessionTimeoutMs: number,
+  builder: DecisionBuilder,
+): void {
   builder.services.timers.set(sessionTimerName(group, memberId), builder.now.monotonic + sessionTimeoutMs, (later) => {
     if (group.pendingMemberIds.has(memberId)) removePendingMember(group, memberId, later);
   });
 }
 
 /** Removes a new member id if the client did not join the group with it (KIP-394). */
-export function removePendingMember(group: ClassicGroup, memberId: string, builder: DecisionBuilder): void {
+export function removePendingMember(group: RebalancingGroup, memberId: string, builder: DecisionBuilder): void {
   cancelSessionTimeout(group, memberId, builder);
   group.pendingMemberIds.delete(memberId);
   completeRebalanceIfAllJoined(group, builder);

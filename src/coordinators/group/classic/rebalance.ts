@@ -1,16 +1,16 @@
 import type { ErrorName } from '#protocol';
 import type { DecisionBuilder } from '../decision-builder.ts';
-import type { ClassicGroup } from './classic-group.ts';
 import type { ClassicMember } from './member.ts';
 import { joinErrorResponse, joinResponse, syncErrorResponse } from './responses.ts';
 import { cancelSessionTimeout, removeAndRebalance, removeMember, restartSessionTimeout } from './sessions.ts';
+import type { RebalancingGroup } from './state.ts';
 
 const emptyBuffer = Buffer.alloc(0);
 /** Shortest time between two attempts to start a generation. Otherwise, a client could keep the coordinator busy with a timeout of 0. */
 const minRetryMs = 100;
 
 /** Name of the timer that limits how long the current rebalance of a group may take. */
-function rebalanceTimerName(group: ClassicGroup): string {
+function rebalanceTimerName(group: RebalancingGroup): string {
   return `rebalance ${group.groupId}`;
 }
 
@@ -18,7 +18,7 @@ function rebalanceTimerName(group: ClassicGroup): string {
  * Starts a rebalance, in which all members of the group must rejoin. The rebalance completes when all members have rejoined, or after the
  * longest rebalance timeout of any member (G5).
  */
-export function prepareRebalance(group: ClassicGroup, builder: DecisionBuilder): void {
+export function prepareRebalance(group: RebalancingGroup, builder: DecisionBuilder): void {
   if (group.stateName === 'CompletingRebalance') failPendingSyncs(group, 'REBALANCE_IN_PROGRESS', builder);
   group.membersWithoutSync.clear();
   const { initialRebalanceDelayMs } = builder.services.config;
@@ -40,7 +40,7 @@ export function prepareRebalance(group: ClassicGroup, builder: DecisionBuilder):
  * Delays the first rebalance of a new group by group.initial.rebalance.delay.ms. Members that start at the same time then need only one
  * rebalance (KIP-134). The delay restarts when another member joins.
  */
-function delayInitialRebalance(group: ClassicGroup, remainingMs: number, builder: DecisionBuilder): void {
+function delayInitialRebalance(group: RebalancingGroup, remainingMs: number, builder: DecisionBuilder): void {
   const delayMs = builder.services.config.initialRebalanceDelayMs;
   builder.services.timers.set(rebalanceTimerName(group), builder.now.monotonic + delayMs, (later) => {
     if (!group.hasNewMembers || remainingMs === 0) {
@@ -54,7 +54,7 @@ function delayInitialRebalance(group: ClassicGroup, remainingMs: number, builder
 }
 
 /** Completes the rebalance if all members of the group have joined. */
-export function completeRebalanceIfAllJoined(group: ClassicGroup, builder: DecisionBuilder): void {
+export function completeRebalanceIfAllJoined(group: RebalancingGroup, builder: DecisionBuilder): void {
   if (group.stateName === 'PreparingRebalance' && !group.isInitialDelayRunning && group.hasEveryMemberJoined)
     startGeneration(group, builder);
 }
@@ -63,7 +63,7 @@ export function completeRebalanceIfAllJoined(group: ClassicGroup, builder: Decis
  * Starts a new generation with the members that have joined. Removes dynamic members that have not joined. Keeps static members that have
  * not joined, because they may be restarting.
  */
-function startGeneration(group: ClassicGroup, builder: DecisionBuilder): void {
+function startGeneration(group: RebalancingGroup, builder: DecisionBuilder): void {
   builder.services.timers.cancel(rebalanceTimerName(group));
   group.isInitialDelayRunning = false;
   for (const member of [...group.members.values()])
@@ -96,7 +96,7 @@ function startGeneration(group: ClassicGroup, builder: DecisionBuilder): void {
  * Elects another group leader if the current leader has not rejoined.
  * @returns false if no member has rejoined
  */
-function electLeader(group: ClassicGroup): boolean {
+function electLeader(group: RebalancingGroup): boolean {
   if (group.leaderId !== null && group.members.get(group.leaderId)?.pendingJoinId !== undefined) return true;
   const candidate = [...group.members.values()].find(({ pendingJoinId: joinTicket }) => joinTicket !== undefined);
   if (candidate === undefined) return false;
@@ -108,7 +108,7 @@ function electLeader(group: ClassicGroup): boolean {
  * Removes members that have joined but did not send SyncGroup within the rebalance timeout. Then starts a rebalance of the remaining
  * members.
  */
-function removeUnsyncedMembers(group: ClassicGroup, builder: DecisionBuilder): void {
+function removeUnsyncedMembers(group: RebalancingGroup, builder: DecisionBuilder): void {
   const unsynced = [...group.membersWithoutSync].flatMap((memberId) => group.members.get(memberId) ?? []);
   group.membersWithoutSync.clear();
   for (const member of unsynced.slice(1)) removeMember(group, member, builder);
@@ -116,7 +116,7 @@ function removeUnsyncedMembers(group: ClassicGroup, builder: DecisionBuilder): v
 }
 
 /** Marks a member as synced after its SyncGroup request. When all members are synced, cancels the rebalance timer. */
-export function markMemberSynced(group: ClassicGroup, { memberId }: ClassicMember, builder: DecisionBuilder): void {
+export function markMemberSynced(group: RebalancingGroup, { memberId }: ClassicMember, builder: DecisionBuilder): void {
   group.membersWithoutSync.delete(memberId);
   if (group.membersWithoutSync.size === 0) builder.services.timers.cancel(rebalanceTimerName(group));
 }
@@ -125,7 +125,7 @@ export function markMemberSynced(group: ClassicGroup, { memberId }: ClassicMembe
  * Discards a classic group that was converted to a consumer group. Cancels the timers of the classic group. Its pending requests fail with
  * REBALANCE_IN_PROGRESS, so that the members rejoin.
  */
-export function discardClassicGroup(group: ClassicGroup, builder: DecisionBuilder): void {
+export function discardClassicGroup(group: RebalancingGroup, builder: DecisionBuilder): void {
   const { stateName } = group;
   builder.services.timers.cancel(rebalanceTimerName(group));
   for (const member of group.members.values()) {
@@ -141,7 +141,7 @@ export function discardClassicGroup(group: ClassicGroup, builder: DecisionBuilde
   });
 }
 
-export function failPendingSyncs(group: ClassicGroup, error: ErrorName, builder: DecisionBuilder): void {
+export function failPendingSyncs(group: RebalancingGroup, error: ErrorName, builder: DecisionBuilder): void {
   for (const member of group.members.values()) {
     member.assignment = emptyBuffer;
     if (member.pendingSyncId === undefined) continue;

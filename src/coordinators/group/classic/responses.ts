@@ -1,8 +1,8 @@
 import type { ErrorName } from '#protocol';
 import type { JoinGroupResponseInput } from '#protocol/apis/join-group.ts';
 import type { SyncGroupResponseInput } from '#protocol/apis/sync-group.ts';
-import type { ClassicGroup } from './classic-group.ts';
 import { type ClassicMember, protocolMetadataOf } from './member.ts';
+import type { RebalancingGroup } from './state.ts';
 
 const emptyBuffer = Buffer.alloc(0);
 
@@ -15,7 +15,7 @@ export function joinErrorResponse(errorCode: ErrorName, memberId: string): JoinG
  * assignment.
  */
 export function joinResponse(
-  group: ClassicGroup,
+  group: RebalancingGroup,
   member: ClassicMember,
   overrides: Partial<JoinGroupResponseInput> = {},
 ): JoinGroupResponseInput {
@@ -32,7 +32,7 @@ export function joinResponse(
   };
 }
 
-function memberListOf(group: ClassicGroup) {
+function memberListOf(group: RebalancingGroup) {
   return [...group.members.values()].map((member) => ({
     memberId: member.memberId,
     groupInstanceId: member.groupInstanceId,
@@ -44,6 +44,6 @@ export function syncErrorResponse(errorCode: ErrorName): SyncGroupResponseInput 
   return { throttleTimeMs: 0, errorCode, protocolType: null, protocolName: null, assignment: emptyBuffer };
 }
 
-export function syncResponse(group: ClassicGroup, assignment: Buffer): SyncGroupResponseInput {
+export function syncResponse(group: RebalancingGroup, assignment: Buffer): SyncGroupResponseInput {
   return { throttleTimeMs: 0, errorCode: 'NONE', protocolType: group.protocolType, protocolName: group.protocolName, assignment };
 }

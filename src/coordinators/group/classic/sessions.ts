@@ -1,10 +1,10 @@
 import { newMemberJoinTimeoutMs } from '../config.ts';
 import type { DecisionBuilder } from '../decision-builder.ts';
-import type { ClassicGroup } from './classic-group.ts';
 import type { ClassicMember } from './member.ts';
 import { joinErrorResponse, syncErrorResponse } from './responses.ts';
+import type { RebalancingGroup } from './state.ts';
 
-export function sessionTimerName(group: ClassicGroup, memberId: string): string {
+export function sessionTimerName(group: RebalancingGroup, memberId: string): string {
   return `session ${memberId} ${group.groupId}`;
 }
 
@@ -12,7 +12,7 @@ export function sessionTimerName(group: ClassicGroup, memberId: string): string 
 const timerNames = new WeakMap<ClassicMember, string>();
 
 /** Restarts the session timeout of a group member. */
-export function restartSessionTimeout(group: ClassicGroup, member: ClassicMember, builder: DecisionBuilder): void {
+export function restartSessionTimeout(group: RebalancingGroup, member: ClassicMember, builder: DecisionBuilder): void {
   const { memberId, sessionTimeoutMs } = member;
   // A new member cannot send heartbeats until JoinGroup returns, so it gets a longer timeout.
   const timeoutMs =
@@ -27,18 +27,18 @@ export function restartSessionTimeout(group: ClassicGroup, member: ClassicMember
   });
 }
 
-export function cancelSessionTimeout(group: ClassicGroup, memberId: string, builder: DecisionBuilder): void {
+export function cancelSessionTimeout(group: RebalancingGroup, memberId: string, builder: DecisionBuilder): void {
   builder.services.timers.cancel(sessionTimerName(group, memberId));
 }
 
 /** Removes a member that has left or whose session has expired, and starts a rebalance of the group. */
-export function removeAndRebalance(group: ClassicGroup, member: ClassicMember, builder: DecisionBuilder): void {
+export function removeAndRebalance(group: RebalancingGroup, member: ClassicMember, builder: DecisionBuilder): void {
   removeMember(group, member, builder);
   group.state.memberRemoved(group, builder);
 }
 
 /** Removes a member from the group without starting a rebalance. Pending requests of the member fail with UNKNOWN_MEMBER_ID. */
-export function removeMember(group: ClassicGroup, member: ClassicMember, builder: DecisionBuilder): void {
+export function removeMember(group: RebalancingGroup, member: ClassicMember, builder: DecisionBuilder): void {
   builder.respondTo(member.pendingJoinId, joinErrorResponse('UNKNOWN_MEMBER_ID', ''));
   builder.respondTo(member.pendingSyncId, syncErrorResponse('UNKNOWN_MEMBER_ID'));
   cancelSessionTimeout(group, member.memberId, builder);

@@ -1,8 +1,9 @@
+import type { IdMap, IdSet } from '#platform';
 import type { SyncGroupRequest } from '#protocol/apis/sync-group.ts';
 import type { DecisionBuilder } from '../decision-builder.ts';
-import type { ClassicGroup } from './classic-group.ts';
-import type { JoinRequest } from './join-group.ts';
-import type { ClassicMember } from './member.ts';
+import type { ClassicGroupRecord } from '../records.ts';
+import type { JoinRequest } from './join-request.ts';
+import type { ClassicMember, MemberProtocol } from './member.ts';
 
 /**
  * State names of classic groups, as Kafka's tools show them. Kafka's state Dead is missing, because deleted groups are removed immediately.
@@ -16,27 +17,59 @@ export interface ClassicState {
    * Whether group.max.size allows this client to join.
    * @param member the group member of this client; undefined if the client has not joined the group yet
    */
-  canJoin(group: ClassicGroup, maxSize: number, member: ClassicMember | undefined): boolean;
+  canJoin(group: RebalancingGroup, maxSize: number, member: ClassicMember | undefined): boolean;
   /** Processes JoinGroup of a client that is already a member of the group. */
-  rejoin(group: ClassicGroup, member: ClassicMember, join: JoinRequest, builder: DecisionBuilder): void;
+  rejoin(group: RebalancingGroup, member: ClassicMember, join: JoinRequest, builder: DecisionBuilder): void;
   /**
    * Called after a restarted static member has joined.
    * @param previous the old incarnation, which is fenced
    * @param member the new incarnation
    */
   staticMemberReplaced(
-    group: ClassicGroup,
+    group: RebalancingGroup,
     previous: ClassicMember,
     member: ClassicMember,
     join: JoinRequest,
     builder: DecisionBuilder,
   ): void;
-  sync(group: ClassicGroup, member: ClassicMember, request: SyncGroupRequest, builder: DecisionBuilder): void;
-  heartbeat(group: ClassicGroup, member: ClassicMember, builder: DecisionBuilder): void;
+  sync(group: RebalancingGroup, member: ClassicMember, request: SyncGroupRequest, builder: DecisionBuilder): void;
+  heartbeat(group: RebalancingGroup, member: ClassicMember, builder: DecisionBuilder): void;
   /** Rejects an offset commit that a member may not send in this state of the group. */
-  checkCommit(group: ClassicGroup, member: ClassicMember, builder: DecisionBuilder): void;
+  checkCommit(group: RebalancingGroup, member: ClassicMember, builder: DecisionBuilder): void;
   /** Called after a member was removed from the group. */
-  memberRemoved(group: ClassicGroup, builder: DecisionBuilder): void;
+  memberRemoved(group: RebalancingGroup, builder: DecisionBuilder): void;
   /** Called after a member was added to the group. */
-  memberAdded(group: ClassicGroup, builder: DecisionBuilder): void;
+  memberAdded(group: RebalancingGroup, builder: DecisionBuilder): void;
+}
+
+/** A classic group as its states and the steps of a rebalance use it. ClassicGroup describes these members. */
+export interface RebalancingGroup {
+  readonly groupId: string;
+  readonly state: ClassicState;
+  readonly stateName: ClassicStateName;
+  readonly generationId: number;
+  readonly protocolType: string | null;
+  readonly protocolName: string | null;
+  leaderId: string | null;
+  readonly members: IdMap<string, ClassicMember>;
+  readonly memberIdByInstanceId: IdMap<string, string>;
+  readonly pendingMemberIds: IdSet<string>;
+  readonly membersWithoutSync: IdSet<string>;
+  isInitialDelayRunning: boolean;
+  hasNewMembers: boolean;
+  readonly isEmpty: boolean;
+  readonly rebalanceTimeoutMs: number;
+  readonly joinedMemberCount: number;
+  readonly hasEveryMemberJoined: boolean;
+  isLeader(memberId: string): boolean;
+  member(memberId: string, groupInstanceId: string | null): ClassicMember;
+  addMember(member: ClassicMember, protocolType: string): void;
+  removeMember(memberId: string): void;
+  replaceStaticMember(member: ClassicMember, newMemberId: string): ClassicMember;
+  updateProtocols(member: ClassicMember, protocols: readonly MemberProtocol[]): void;
+  supportsProtocols(protocolType: string, protocols: readonly MemberProtocol[]): boolean;
+  selectProtocol(): string;
+  startNextGeneration(): void;
+  transitionTo(name: ClassicStateName, builder: DecisionBuilder): void;
+  toRecord(now: number, assignments: ReadonlyMap<string, Buffer>): ClassicGroupRecord;
 }

@@ -1,11 +1,11 @@
 import { KafkaError } from '#protocol';
 import type { SyncGroupRequest } from '#protocol/apis/sync-group.ts';
 import type { DecisionBuilder } from '../decision-builder.ts';
-import type { ClassicGroup } from './classic-group.ts';
 import type { ClassicMember } from './member.ts';
 import { failPendingSyncs, markMemberSynced, prepareRebalance } from './rebalance.ts';
 import { syncErrorResponse, syncResponse } from './responses.ts';
 import { restartSessionTimeout } from './sessions.ts';
+import type { RebalancingGroup } from './state.ts';
 
 /** Size up to which an assignment is always accepted, so that groups can rebalance when the memory for groups is used up. */
 const smallAssignmentBytes = 16 * 1024;
@@ -15,7 +15,7 @@ const smallAssignmentBytes = 16 * 1024;
  * of all members.
  * @throws KafkaError if the request is rejected
  */
-export function syncClassicGroup(group: ClassicGroup, request: SyncGroupRequest, builder: DecisionBuilder): void {
+export function syncClassicGroup(group: RebalancingGroup, request: SyncGroupRequest, builder: DecisionBuilder): void {
   const member = group.member(request.memberId, request.groupInstanceId);
   checkGeneration(group, request.generationId);
   const assignmentBytes = request.assignments.reduce((sum, { assignment }) => sum + assignment.length, 0);
@@ -32,7 +32,7 @@ export function syncClassicGroup(group: ClassicGroup, request: SyncGroupRequest,
  * Checks that a request has the current generation id of the group.
  * @throws KafkaError ILLEGAL_GENERATION
  */
-export function checkGeneration(group: ClassicGroup, generationId: number): void {
+export function checkGeneration(group: RebalancingGroup, generationId: number): void {
   if (generationId !== group.generationId)
     throw new KafkaError(
       'ILLEGAL_GENERATION',
@@ -48,7 +48,12 @@ function isMismatch(requested: string | null, actual: string | null): boolean {
  * Keeps SyncGroup pending until the group leader sends the assignments. The SyncGroup request of the leader completes all pending SyncGroup
  * requests.
  */
-export function waitForAssignment(group: ClassicGroup, member: ClassicMember, request: SyncGroupRequest, builder: DecisionBuilder): void {
+export function waitForAssignment(
+  group: RebalancingGroup,
+  member: ClassicMember,
+  request: SyncGroupRequest,
+  builder: DecisionBuilder,
+): void {
   builder.respondTo(member.pendingSyncId, syncErrorResponse('REBALANCE_IN_PROGRESS'));
   member.pendingSyncId = builder.requestId;
   markMemberSynced(group, member, builder);

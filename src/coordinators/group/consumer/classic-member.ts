@@ -3,7 +3,7 @@ import type { HeartbeatRequest } from '#protocol/apis/heartbeat.ts';
 import type { JoinGroupResponseInput } from '#protocol/apis/join-group.ts';
 import type { SyncGroupRequest, SyncGroupResponseInput } from '#protocol/apis/sync-group.ts';
 import { consumerProtocolAssignment } from '#protocol/stored/consumer-protocol.ts';
-import type { JoinRequest } from '../classic/join-group.ts';
+import type { JoinRequest } from '../classic/join-request.ts';
 import type { MemberProtocol } from '../classic/member.ts';
 import { joinErrorResponse } from '../classic/responses.ts';
 import { consumerProtocolType, decodeSubscription } from '../classic/subscription.ts';

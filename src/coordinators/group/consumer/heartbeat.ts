@@ -1,6 +1,6 @@
 import { KafkaError } from '#protocol';
 import type { ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponseInput } from '#protocol/apis/consumer-group-heartbeat.ts';
-import type { Subscriber } from '../classic/join-group.ts';
+import type { Subscriber } from '../classic/join-request.ts';
 import { type Assignment, isSameAssignment, isSubset, toAssignment, toTopicPartitions } from '../modern/assignment.ts';
 import { leaveEpoch, staticLeaveEpoch } from '../modern/epochs.ts';
 import { checkGroupSize, checkMemberEpoch, heartbeatIntervalOf, heartbeatResponse, requireValid } from '../modern/heartbeat.ts';

@@ -1,7 +1,9 @@
 import { isInternalTopic } from '#metadata';
 import { IdSet } from '#platform';
 import { KafkaError } from '#protocol';
-import type { ConsumerGroupDraft } from './draft.ts';
+import type { ModernGroupDraft } from '../modern/draft.ts';
+import type { ConsumerGroupRecord } from '../records.ts';
+import type { ConsumerGroup } from './consumer-group.ts';
 
 /**
  * Minimum interval between evaluations of a group's regular expressions. The partitions of a new matching topic may stay unassigned for
@@ -9,8 +11,14 @@ import type { ConsumerGroupDraft } from './draft.ts';
  */
 const refreshIntervalMs = 10_000;
 
+/** The members of ConsumerGroupDraft that regular expressions need. */
+interface RegexDraft extends ModernGroupDraft<ConsumerGroup, ConsumerGroupRecord> {
+  readonly mayDescribe: ((topic: string) => boolean) | undefined;
+  saveRegexEvaluationTime(): void;
+}
+
 /** Evaluates all subscribed regular expressions again if topics were created or deleted, or if ACLs have changed. */
-export function reevaluateRegexes(draft: ConsumerGroupDraft): void {
+export function reevaluateRegexes(draft: RegexDraft): void {
   const { group, builder } = draft;
   const { topics, acls } = builder.services;
   const { lastRegexEvaluation: resolved } = group;
@@ -25,13 +33,13 @@ export function reevaluateRegexes(draft: ConsumerGroupDraft): void {
  * Evaluates a regular expression to which no member has subscribed before, and stores the matching topics.
  * @throws KafkaError INVALID_REGULAR_EXPRESSION; COORDINATOR_LOAD_IN_PROGRESS, so that the member retries, while topics are being searched
  */
-export function evaluateRegex(draft: ConsumerGroupDraft, regularExpression: string): void {
+export function evaluateRegex(draft: RegexDraft, regularExpression: string): void {
   if (!updateMatchingTopics(draft, regularExpression))
     throw new KafkaError('COORDINATOR_LOAD_IN_PROGRESS', `the coordinator is still searching for topics that match ${regularExpression}`);
 }
 
 /** Stores the topics that match a regular expression and that the member may describe, if they have changed. Returns false if the search is not finished yet. */
-function updateMatchingTopics(draft: ConsumerGroupDraft, regularExpression: string): boolean {
+function updateMatchingTopics(draft: RegexDraft, regularExpression: string): boolean {
   const { group, builder, groupId, mayDescribe } = draft;
   const matching = builder.services
     .matchTopics(regularExpression)
@@ -48,7 +56,7 @@ function updateMatchingTopics(draft: ConsumerGroupDraft, regularExpression: stri
 }
 
 /** Deletes regular expressions to which no member subscribes. */
-export function deleteUnusedRegexes(draft: ConsumerGroupDraft): void {
+export function deleteUnusedRegexes(draft: RegexDraft): void {
   if (draft.group.topicsByRegex.size === 0) return;
   const used = new IdSet(Array.from(draft.group.subscriptions, ({ subscribedTopicRegex }) => subscribedTopicRegex));
   for (const regularExpression of [...draft.group.topicsByRegex.keys()]) {

@@ -1,6 +1,6 @@
 import { KafkaError } from '#protocol';
 import type { StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponseInput } from '#protocol/apis/streams-group-heartbeat.ts';
-import type { Caller } from '../classic/join-group.ts';
+import type { Caller } from '../classic/join-request.ts';
 import { type Assignment, emptyAssignment, isSameAssignment, isSubset } from '../modern/assignment.ts';
 import { staticLeaveEpoch } from '../modern/epochs.ts';
 import { checkGroupSize, checkMemberEpoch, heartbeatIntervalOf, heartbeatResponse, requireValid } from '../modern/heartbeat.ts';

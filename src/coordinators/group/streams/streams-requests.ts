@@ -2,7 +2,7 @@ import { KafkaError } from '#protocol';
 import type { StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponseInput } from '#protocol/apis/streams-group-heartbeat.ts';
 import type { DecisionContext } from '../../runtime/index.ts';
 import { ClassicGroup } from '../classic/classic-group.ts';
-import type { Caller } from '../classic/join-group.ts';
+import type { Caller } from '../classic/join-request.ts';
 import { discardClassicGroup } from '../classic/rebalance.ts';
 import type { DecisionBuilder, GroupDecision } from '../decision-builder.ts';
 import type { Group } from '../group.ts';

@@ -1,9 +1,8 @@
 import { KafkaError } from '#protocol';
-import type { ClassicGroup } from '../classic-group.ts';
 import { prepareRebalance } from '../rebalance.ts';
-import type { ClassicState } from '../state.ts';
+import { type ClassicState, type RebalancingGroup } from '../state.ts';
 
-function rejectUnknownMember({ groupId }: ClassicGroup): never {
+function rejectUnknownMember({ groupId }: RebalancingGroup): never {
   throw new KafkaError('UNKNOWN_MEMBER_ID', `group ${groupId} has no members`);
 }
 

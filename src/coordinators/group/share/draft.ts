@@ -1,7 +1,7 @@
 import type { Steps } from '#platform';
-import { type Assignment, emptyAssignment, toTopicPartitions } from '../../group/modern/assignment.ts';
-import { ModernGroupDraft } from '../../group/modern/draft.ts';
-import type { ShareGroupRecord } from '../../group/records.ts';
+import { type Assignment, emptyAssignment, toTopicPartitions } from '../modern/assignment.ts';
+import { ModernGroupDraft } from '../modern/draft.ts';
+import type { ShareGroupRecord } from '../records.ts';
 import { assignSharePartitions } from './assign.ts';
 import type { ShareMember } from './member.ts';
 import type { DeletingTopic, InitializedTopic, ShareGroup, UninitializedTopic } from './share-group.ts';

@@ -1,5 +1,5 @@
 import { IdMap, type Steps } from '#platform';
-import type { Assignment } from '../../group/modern/assignment.ts';
+import type { Assignment } from '../modern/assignment.ts';
 
 interface AssignableMember {
   readonly memberId: string;

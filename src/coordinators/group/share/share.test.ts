@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { finishSteps } from '#platform';
 import type { ShareGroupHeartbeatRequest } from '#protocol/apis/share-group-heartbeat.ts';
-import { createTopics, TestCoordinator } from '../../group/testing.ts';
 import { StateMemory } from '../../runtime/index.ts';
+import { createTopics, TestCoordinator } from '../testing.ts';
 import { assignSharePartitions } from './assign.ts';
 
 const caller = { clientId: 'client', clientHost: '/127.0.0.1' };

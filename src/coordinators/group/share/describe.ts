@@ -1,6 +1,6 @@
 import type { ShareGroupDescribeResponseInput } from '#protocol/apis/share-group-describe.ts';
-import type { TopicsImage } from '../../group/decision-builder.ts';
-import { describeAssignment } from '../../group/modern/assignment.ts';
+import type { TopicsImage } from '../decision-builder.ts';
+import { describeAssignment } from '../modern/assignment.ts';
 import type { ShareGroup } from './share-group.ts';
 
 export type DescribedShareGroup = Omit<

@@ -1,10 +1,10 @@
 import { KafkaError } from '#protocol';
-import type { TopicsImage } from '../../group/decision-builder.ts';
-import type { Group } from '../../group/group.ts';
-import { type Assignment, emptyAssignment, toAssignment } from '../../group/modern/assignment.ts';
-import { ModernGroup } from '../../group/modern/modern-group.ts';
-import type { GroupRecord, ShareGroupRecord } from '../../group/records.ts';
-import { bytesOfAssignment, bytesOfShareMember } from '../../group/state-bytes.ts';
+import type { TopicsImage } from '../decision-builder.ts';
+import type { Group } from '../group.ts';
+import { type Assignment, emptyAssignment, toAssignment } from '../modern/assignment.ts';
+import { ModernGroup } from '../modern/modern-group.ts';
+import type { GroupRecord, ShareGroupRecord } from '../records.ts';
+import { bytesOfAssignment, bytesOfShareMember } from '../state-bytes.ts';
 import type { ShareMember } from './member.ts';
 
 /** The partitions of a topic for which the share coordinator stores a state. */

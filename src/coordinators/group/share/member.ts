@@ -1,5 +1,5 @@
-import type { Assignment } from '../../group/modern/assignment.ts';
-import type { ModernMember } from '../../group/modern/reconcile.ts';
+import type { Assignment } from '../modern/assignment.ts';
+import type { ModernMember } from '../modern/reconcile.ts';
 
 export interface ShareMember extends ModernMember {
   readonly rackId: string | null;
