@@ -25,23 +25,11 @@ const rootFiles: Record<string, string[]> = { 'main.ts': ['cli', 'platform'], 'i
 const importedByAll = ['#platform/steps.ts', '#platform/built-in-types.ts'];
 const storageLayers = 'format disk segment producers journal durability read recovery log cleaner directory'.split(' ');
 
-/** Folders in which files may refer to each other's types: an object and its parts call each other. Do not add to this list. */
-const foldersWithTypeCycles = [
-  'coordinators/group',
-  'coordinators/group/classic',
-  'coordinators/group/consumer',
-  'http/streams',
-  'platform/simulated',
-  'raft',
-];
-/** The group coordinator hosts share groups, and share groups are built from the parts of other groups. */
-const allowedFolderCycles = [['coordinators/group', 'coordinators/share']];
-
 const root = join(import.meta.dirname, '..', 'src');
 const paths = globSync('**/*.{ts,tsx}', { cwd: root }).map((path) => path.replaceAll('\\', '/'));
 const imports = paths.flatMap(readImports);
 const programImports = imports.filter(({ from }) => !/(\.test|\/testing[\w-]*)\.tsx?$/.test(from));
-const localImports = programImports.filter(({ to, isDynamic }) => !to.startsWith('#') && !isDynamic);
+const localImports = programImports.filter(({ to }) => !to.startsWith('#'));
 const folderOf = (path: string) => path.replace('#', '').split('/')[0]!;
 
 test('each folder of src/ is in a layer, and imports only from the layers before it', () => {
@@ -95,15 +83,9 @@ test.each([
   expect(programImports.filter(({ from, text }) => files.test(from) && statement.test(text)).map(({ from }) => from)).toEqual([user]);
 });
 
-// Biome's noImportCycles would double the time of `npm run lint`, and cannot express the two rules after this one.
-test('no files of src/ import each other in a cycle at run time', () => {
-  expect(findCycles(localImports.filter(({ isType }) => !isType))).toEqual([]);
-});
-
-test('only the listed folders have a cycle of type imports', () => {
-  const cycles = findCycles(localImports);
-
-  expect(cycles.map(([first]) => posix.dirname(first!)).sort(), cycles.join('\n')).toEqual(foldersWithTypeCycles);
+// Biome's noImportCycles would double the time of `npm run lint`, and cannot express the rule after this one.
+test('no files of src/ import each other in a cycle, not even through types or dynamic imports', () => {
+  expect(findCycles(localImports)).toEqual([]);
 });
 
 test('the subfolders of a folder in src/ do not import each other in a cycle at run time', () => {
@@ -113,15 +95,15 @@ test('the subfolders of a folder in src/ do not import each other in a cycle at 
     .map(({ from, to }) => ({ from: subfolderOf(from), to: subfolderOf(to) }))
     .filter(({ from, to }) => from.includes('/') && to.includes('/'));
 
-  expect(findCycles(betweenSubfolders)).toEqual(allowedFolderCycles);
+  expect(findCycles(betweenSubfolders)).toEqual([]);
 });
 
 /** Reads a file's imports of our own code, as Biome formats them. `to` is a path in src/, or a specifier that starts with #. */
 function readImports(from: string) {
-  const statements = /(?:^(?:import|export) (type )?(?:(?:[\w$*, ]|\{[^}]*\})+ from )?|\b(import\(\s*))'([.#][^']*)'/gm;
-  return Array.from(readFileSync(join(root, from), 'utf8').matchAll(statements), ([text, type, call, specifier]) => {
+  const statements = /(?:^(?:import|export) (type )?(?:(?:[\w$*, ]|\{[^}]*\})+ from )?|\bimport\(\s*)'([.#][^']*)'/gm;
+  return Array.from(readFileSync(join(root, from), 'utf8').matchAll(statements), ([text, type, specifier]) => {
     const to = specifier!.startsWith('#') ? specifier! : posix.join(posix.dirname(from), specifier!);
-    return { from, to, text, isType: type !== undefined, isDynamic: call !== undefined };
+    return { from, to, text, isType: type !== undefined };
   });
 }
 

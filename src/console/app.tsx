@@ -11,13 +11,8 @@ import { BrokerBanner } from './connection/broker-banner.tsx';
 import iconUrl from './icon.svg';
 import { LoginDialog } from './login/login-dialog.tsx';
 import { UserMenu } from './login/user-menu.tsx';
-import { Link, navigate, useLocation } from './router.tsx';
+import { Link, navigate, type PageProps, useLocation } from './router.tsx';
 import { type Server, ServerContext, useServer } from './server.ts';
-
-/** Properties of a page: the parts of the path after the page name, such as `['orders', 'settings']` for `/topics/orders/settings`. */
-export interface PageProps {
-  readonly parts: readonly string[];
-}
 
 interface Page {
   /** The first part of the path, and the name of the icon. */

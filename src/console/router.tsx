@@ -11,6 +11,11 @@ export interface Location {
   readonly query: URLSearchParams;
 }
 
+/** Properties of a page: the parts of the path after the page name, such as `['orders', 'settings']` for `/topics/orders/settings`. */
+export interface PageProps {
+  readonly parts: readonly string[];
+}
+
 const listeners = new Set<() => void>();
 
 function notify(): void {

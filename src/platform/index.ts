@@ -61,7 +61,8 @@ export { fetchText, type TextRequest, type TextResponse } from './node/fetch-tex
 export { findProgram } from './node/find-program.ts';
 export { NodeNetwork } from './node/network.ts';
 export { requiredNodeVersion } from './node/node-version.ts';
-export { directoryOfObjectStore, type Environment, type ObjectStoreOptions, openObjectStore } from './node/object-stores/open.ts';
+export { directoryOfObjectStore, openObjectStore } from './node/object-stores/open.ts';
+export type { Environment, ObjectStoreOptions } from './node/object-stores/options.ts';
 export { type LineDestination, pinoLogger, stderrAuditOutput } from './node/pino-logger.ts';
 export { nodePlatform } from './node/platform.ts';
 export { SystemRandom } from './node/random.ts';

@@ -25,6 +25,15 @@ export interface StructCell {
   [name: string]: Cell | undefined;
 }
 
+/** Encodes the rows of a file in groups. The caller must write the bytes before the next call. */
+export interface RowEncoder {
+  /** The estimated memory of the rows that the encoder wants at once. */
+  readonly groupBytes: number;
+  encode(rows: readonly StructCell[]): Buffer;
+  /** The end of the file. */
+  finish(): Buffer;
+}
+
 /** The keys and indexes on the way to a value. */
 export type ValuePath = (string | number)[];
 

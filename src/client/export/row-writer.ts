@@ -1,6 +1,6 @@
 import { jsonOfPart } from '#notation';
-import type { StructCell } from './cells.ts';
-import { createEncoder, type ExportFormat, type RowEncoder } from './formats.ts';
+import type { RowEncoder, StructCell } from './cells.ts';
+import { createEncoder, type ExportFormat } from './formats.ts';
 import { type ExportedRecord, type PartTypes, Table } from './table.ts';
 
 /** The schemas of the first records, up to this size, are part of the columns. */

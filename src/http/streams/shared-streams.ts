@@ -1,18 +1,11 @@
 import { SystemRandom } from '#platform';
 import { type ErrorName, KafkaError } from '#protocol';
-import type { Decide, StreamLog, Tail } from './stream-log.ts';
+import type { AppendGroup, Decide, StreamLog, Tail } from './stream-log.ts';
 
 /** Maximum number of requests, and of bytes in their bodies, in one batch. A larger request gets its own batch. */
 const [maxGroupRequests, maxGroupBytes] = [200, 256 * 1024];
 
 const tooLarge: ReadonlySet<ErrorName> = new Set<ErrorName>(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE']);
-
-/** An append that may share a batch with others. */
-export interface AppendGroup {
-  /** Only appends of the same client share a batch, because the brokers authorize the whole batch. */
-  readonly client: string;
-  readonly bytes: number;
-}
 
 interface PendingAppend {
   readonly log: StreamLog;

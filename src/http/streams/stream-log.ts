@@ -4,7 +4,6 @@ import { KafkaError, type RecordBatch } from '#protocol';
 import { HttpProblem } from '../errors/problem.ts';
 import type { RetryTimeouts } from '../server/retry-timeouts.ts';
 import type { Position } from './offset.ts';
-import type { AppendGroup, SharedStreams } from './shared-streams.ts';
 import { decodeStreamBatch, encodeStreamBatch, type StreamBatch } from './state.ts';
 import type { InheritedMessages, StreamState } from './stream-state.ts';
 import type { StreamTopic } from './stream-topic.ts';
@@ -36,10 +35,24 @@ export type Decide<R> = (tail: Tail) => Decision<R>;
 /** Result of one of several requests that were decided together. */
 export type Outcome = { readonly result: unknown } | { readonly error: unknown };
 
+/** An append that may share a batch with others. */
+export interface AppendGroup {
+  /** Only appends of the same client share a batch, because the brokers authorize the whole batch. */
+  readonly client: string;
+  readonly bytes: number;
+}
+
+/** Runs the appends of this process to a stream one after another. SharedStreams implements it. */
+interface AppendQueue {
+  /** Identifies the batches of this process. */
+  readonly id: string;
+  append<R>(log: StreamLog, decide: Decide<R>, group?: AppendGroup): Promise<R>;
+}
+
 export interface StreamLogOptions {
   readonly clock: Clock;
   readonly retryTimeouts: RetryTimeouts;
-  readonly shared: SharedStreams;
+  readonly shared: AppendQueue;
   /** Opens a topic from which the stream inherits messages. */
   readonly findTopic: (name: string) => Promise<StreamTopic | undefined>;
 }
@@ -105,7 +118,7 @@ export class StreamLog {
     return this.#options.shared.append(this, decide, group);
   }
 
-  /** Appends the messages of several requests in one batch. Only {@link SharedStreams} calls this, one call at a time. */
+  /** Appends the messages of several requests in one batch. Only the {@link AppendQueue} calls this, one call at a time. */
   async appendNow(requests: readonly Decide<unknown>[]): Promise<readonly Outcome[]> {
     const { clock, retryTimeouts, shared } = this.#options;
     const writer = `${shared.id}.${appendCount++}`;

@@ -1,6 +1,5 @@
-import type { SimulatedConnection } from './connection.ts';
 import type { EventScheduler } from './event-scheduler.ts';
-import type { SimulatedEvent } from './events.ts';
+import type { EventOwner, SimulatedEvent } from './events.ts';
 import type { Link } from './link.ts';
 import type { SeededRandom } from './random.ts';
 
@@ -27,11 +26,22 @@ export interface StreamContext {
   isCut(link: Link): boolean;
 }
 
+/** The members of SimulatedConnection that a stream uses. */
+interface StreamEnd {
+  readonly kernel: EventOwner;
+  readonly isClosed: boolean;
+  readonly isUnreachable: boolean;
+  receive(kind: Segment['kind'], bytes: Buffer): void;
+  pump(): void;
+  fail(code: string): void;
+  resetByNetwork(): void;
+}
+
 /** One direction of a simulated TCP connection. */
 export class Stream {
   readonly #context: StreamContext;
-  readonly #sender: SimulatedConnection;
-  readonly #receiver: SimulatedConnection;
+  readonly #sender: StreamEnd;
+  readonly #receiver: StreamEnd;
   readonly #link: Link;
   /** The link in the opposite direction, which transports acknowledgements. */
   readonly acknowledgementLink: Link;
@@ -50,7 +60,7 @@ export class Stream {
   #endRequested = false;
   #endSent = false;
 
-  constructor(context: StreamContext, ends: { sender: SimulatedConnection; receiver: SimulatedConnection }, link: Link, back: Link) {
+  constructor(context: StreamContext, ends: { sender: StreamEnd; receiver: StreamEnd }, link: Link, back: Link) {
     this.#context = context;
     this.#sender = ends.sender;
     this.#receiver = ends.receiver;

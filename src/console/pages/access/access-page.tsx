@@ -1,11 +1,10 @@
 import './access.css';
 import type { ComponentType, JSX } from 'preact';
 import { api, useLoad } from '../../api.ts';
-import type { PageProps } from '../../app.tsx';
 import { hasCode } from '../../components/load-result.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { Tabs } from '../../components/tabs.tsx';
-import { pathOf } from '../../router.tsx';
+import { type PageProps, pathOf } from '../../router.tsx';
 import { AclsView } from './acls/acls-view.tsx';
 import { QuotasView } from './quotas/quotas-view.tsx';
 import { UsersView } from './users/users-view.tsx';

@@ -1,12 +1,11 @@
 import './clients.css';
 import type { JSX } from 'preact';
 import { api, useLoad } from '../../api.ts';
-import type { PageProps } from '../../app.tsx';
 import { LoadResult } from '../../components/load-result.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { SearchField } from '../../components/search-field.tsx';
 import { formatCountOf } from '../../format.ts';
-import { useParameter } from '../../router.tsx';
+import { type PageProps, useParameter } from '../../router.tsx';
 import { useFeature, useServer } from '../../server.ts';
 import { ClientTable } from './client-table.tsx';
 import { ProblemList } from './problem-list.tsx';

@@ -1,8 +1,8 @@
 import './cluster.css';
 import type { JSX } from 'preact';
-import type { PageProps } from '../../app.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { Tabs } from '../../components/tabs.tsx';
+import type { PageProps } from '../../router.tsx';
 import { useFeature } from '../../server.ts';
 import { ActivityView } from './activity/activity-view.tsx';
 import { OverviewView } from './overview-view.tsx';

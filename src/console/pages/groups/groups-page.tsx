@@ -1,6 +1,6 @@
 import './groups.css';
 import type { JSX } from 'preact';
-import type { PageProps } from '../../app.tsx';
+import type { PageProps } from '../../router.tsx';
 import { GroupList } from './group-list.tsx';
 import { GroupPage } from './group-page.tsx';
 

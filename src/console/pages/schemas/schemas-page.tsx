@@ -1,8 +1,7 @@
 import './schemas.css';
 import type { JSX } from 'preact';
-import type { PageProps } from '../../app.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
-import { useLocation } from '../../router.tsx';
+import { type PageProps, useLocation } from '../../router.tsx';
 import { useServer } from '../../server.ts';
 import { SchemaById } from './schema-by-id.tsx';
 import { SubjectList } from './subject-list.tsx';

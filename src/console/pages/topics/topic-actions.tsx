@@ -5,7 +5,7 @@ import { lazy } from '../../components/lazy.tsx';
 import { notify } from '../../components/toasts.tsx';
 import { formatCountOf } from '../../format.ts';
 import { navigate, pathOf } from '../../router.tsx';
-import type { Topic } from './topic-list.tsx';
+import type { Topic } from './types.ts';
 
 const AddPartitions = lazy(() => import('./dialogs/add-partitions.tsx').then((module) => module.AddPartitions));
 const CreateTopic = lazy(() => import('./dialogs/create-topic.tsx').then((module) => module.CreateTopic));

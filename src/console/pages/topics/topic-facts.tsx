@@ -3,8 +3,8 @@ import { explainSetting, formatBytes } from '#notation';
 import { api, useLoad } from '../../api.ts';
 import { formatCount, formatCountOf } from '../../format.ts';
 import { Link, pathOf } from '../../router.tsx';
-import type { Topic } from './topic-list.tsx';
 import { TopicSchemas } from './topic-schemas.tsx';
+import type { Topic } from './types.ts';
 
 export interface TopicFactsProps {
   readonly topic: string;

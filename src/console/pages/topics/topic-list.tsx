@@ -1,3 +1,4 @@
+import type { Topic } from './types.ts';
 import './topics.css';
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
@@ -21,7 +22,6 @@ import { ProblemBadges } from './problem-badges.tsx';
 const CreateTopic = lazy(() => import('./dialogs/create-topic.tsx').then((module) => module.CreateTopic));
 
 type Query = NonNullable<Parameters<typeof api.listTopics>[0]>;
-export type Topic = Awaited<ReturnType<typeof api.listTopics>>['topics'][number];
 
 const refreshMs = 3_000;
 /** Refresh interval while the list is sorted by size. It is longer, because the brokers must then read the sizes of all topics. */

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import type { PageProps } from '../../app.tsx';
+import type { PageProps } from '../../router.tsx';
 import { TopicList } from './topic-list.tsx';
 import { TopicPage } from './topic-page.tsx';
 

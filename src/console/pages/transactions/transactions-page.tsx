@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import type { PageProps } from '../../app.tsx';
+import type { PageProps } from '../../router.tsx';
 import { TransactionList } from './transaction-list.tsx';
 import { TransactionPage } from './transaction-page.tsx';
 

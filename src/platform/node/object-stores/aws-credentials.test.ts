@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { AwsCredentials } from './aws-credentials.ts';
 import { readProfile } from './aws-profile.ts';
-import { type Environment, openObjectStore } from './open.ts';
+import { openObjectStore } from './open.ts';
+import type { Environment } from './options.ts';
 import { fakeEndpoint, temporaryDirectory } from './testing.ts';
 
 const hourMs = 3_600_000;

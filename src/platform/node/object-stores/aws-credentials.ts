@@ -7,7 +7,7 @@ import { shortText } from '../../short-text.ts';
 import { errorCode } from '../disk-error.ts';
 import { fetchText, type TextRequest } from '../fetch-text.ts';
 import { type Profile, readProfile } from './aws-profile.ts';
-import type { Environment } from './open.ts';
+import type { Environment } from './options.ts';
 import { awsHost } from './s3-address.ts';
 import { textOf } from './xml.ts';
 

@@ -2,7 +2,7 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { ObjectStoreError } from '../../object-store.ts';
 import { errorCode } from '../disk-error.ts';
-import type { Environment } from './open.ts';
+import type { Environment } from './options.ts';
 
 /** Settings by name. A nested one has a name such as `s3.endpoint_url`. */
 export type Profile = ReadonlyMap<string, string>;

@@ -5,7 +5,7 @@ import type { Clock } from '../../clock.ts';
 import type { ObjectStore } from '../../object-store.ts';
 import { NodeClock } from '../clock.ts';
 import { FileObjectStore } from './file-store.ts';
-import type { ObjectStoreOptions } from './open.ts';
+import type { ObjectStoreOptions } from './options.ts';
 import { temporaryDirectory } from './testing.ts';
 
 const content = [Buffer.from('content')];

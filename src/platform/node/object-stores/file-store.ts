@@ -9,7 +9,7 @@ import { type ByteRange, type ObjectStore, ObjectStoreError, type StoredObject }
 import { Semaphore } from '../../semaphore.ts';
 import { cannotSyncDirectories, syncedDirectoryFlags } from '../disk.ts';
 import { errorCode } from '../disk-error.ts';
-import type { ObjectStoreOptions } from './open.ts';
+import type { ObjectStoreOptions } from './options.ts';
 import { Requests } from './requests.ts';
 
 /** Node has four threads for all files. A hanging NAS must leave some of them to the fsyncs of the logs. */

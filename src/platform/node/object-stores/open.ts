@@ -1,19 +1,10 @@
 /** Opens an {@link ObjectStore} by its URL. The code of a store is loaded only when it is used. */
+
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type ObjectStore, ObjectStoreError } from '../../object-store.ts';
 import { NodeClock } from '../clock.ts';
-
-export type Environment = Readonly<Record<string, string | undefined>>;
-
-export interface ObjectStoreOptions {
-  /** Creates the directory of a `file:` URL at the first request. By default, it must exist. */
-  readonly create?: boolean | undefined;
-  /** The caller has used this directory before. If it is now empty or missing, it counts as an unmounted disk. Overrides `create`. */
-  readonly wasUsed?: boolean | undefined;
-  /** Repeats requests after a short outage. For commands; the uploader has its own retries. */
-  readonly retries?: boolean | undefined;
-}
+import type { Environment, ObjectStoreOptions } from './options.ts';
 
 /**
  * Opens `s3://name/prefix` or `file:///path`, without sending a request.

@@ -1,6 +1,6 @@
 import { ObjectStoreError } from '../../object-store.ts';
 import type { Profile } from './aws-profile.ts';
-import type { Environment } from './open.ts';
+import type { Environment } from './options.ts';
 
 /** Where the objects of an `s3:` URL are. */
 export interface S3Address {

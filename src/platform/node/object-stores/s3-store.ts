@@ -6,7 +6,7 @@ import { type ByteRange, type ObjectStore, ObjectStoreError, type StoredObject }
 import { AwsCredentials, type Credentials } from './aws-credentials.ts';
 import { readProfile } from './aws-profile.ts';
 import { HttpConnections, type HttpRequest } from './http-connections.ts';
-import type { Environment } from './open.ts';
+import type { Environment } from './options.ts';
 import { Requests } from './requests.ts';
 import { encodeStrictly, parseS3Address, type S3Address } from './s3-address.ts';
 import { explainError, explainResponse, type S3Action } from './s3-errors.ts';

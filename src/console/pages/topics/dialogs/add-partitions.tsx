@@ -4,7 +4,7 @@ import { api } from '../../../api.ts';
 import { Dialog } from '../../../components/dialog.tsx';
 import { TextField } from '../../../components/field.tsx';
 import { formatCountOf } from '../../../format.ts';
-import type { Topic } from '../topic-list.tsx';
+import type { Topic } from '../types.ts';
 import { shareOfMovedKeys } from './moved-keys.ts';
 
 export interface AddPartitionsProps {

@@ -10,7 +10,7 @@ import { TextField } from '../../../components/field.tsx';
 import { formatCount, formatCountOf } from '../../../format.ts';
 import { untilTypingPauses } from '../../../typing.ts';
 import type { RecordWriter } from '../records/write/record-writer.ts';
-import type { Topic } from '../topic-list.tsx';
+import type { Topic } from '../types.ts';
 import { copyRecords } from './copy-records.ts';
 import { NewTopicSettings } from './new-topic-settings.tsx';
 

@@ -6,7 +6,7 @@ import { Dialog } from '../../../components/dialog.tsx';
 import { ErrorNotice } from '../../../components/error-notice.tsx';
 import { TextField } from '../../../components/field.tsx';
 import { formatCount, formatCountOf } from '../../../format.ts';
-import type { Topic } from '../topic-list.tsx';
+import type { Topic } from '../types.ts';
 
 type Group = Awaited<ReturnType<typeof api.listTopicGroups>>['groups'][number];
 

@@ -8,8 +8,7 @@ import { useDecoder } from '../../../../decode/use-decoder.ts';
 import { formatCountOf } from '../../../../format.ts';
 import { decodePart, type ShownRecord } from '../shown-record.ts';
 import { csvHeader, recordToCsv } from './csv.ts';
-import { type ExportProgress, exportQuery } from './export-query.ts';
-import type { ExportQuery } from './export-records.tsx';
+import { type ExportProgress, type ExportQuery, exportQuery } from './export-query.ts';
 import { openFile } from './file-writer.ts';
 import { recordToJson } from './record-json.ts';
 

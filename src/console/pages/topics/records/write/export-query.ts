@@ -2,9 +2,11 @@ import type { SearchProgress } from '#http/client/index.ts';
 import { api } from '../../../../api.ts';
 import { TimeSlice } from '../../../../pause.ts';
 import { type ShownRecord, toShownRecord } from '../shown-record.ts';
-import type { ExportQuery } from './export-records.tsx';
 import type { FileWriter } from './file-writer.ts';
 import { sizeOf } from './new-record.ts';
+
+/** Which records to export: the parameters of `GET /v1/topics/{topic}/records`. */
+export type ExportQuery = Parameters<typeof api.readRecords>[0];
 
 /** Records are formatted in batches, so that the server can decode them with one request. */
 const maxBatchRecords = 200;

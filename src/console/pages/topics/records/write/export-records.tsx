@@ -1,11 +1,8 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { api } from '../../../../api.ts';
 import { Icon } from '../../../../components/icon.tsx';
 import { lazy } from '../../../../components/lazy.tsx';
-
-/** Which records to export: the parameters of `GET /v1/topics/{topic}/records`. */
-export type ExportQuery = Parameters<typeof api.readRecords>[0];
+import type { ExportQuery } from './export-query.ts';
 
 const ExportDialog = lazy(() => import('./export-dialog.tsx').then((module) => module.default));
 

@@ -1,0 +1,10 @@
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+export interface ObjectStoreOptions {
+  /** Creates the directory of a `file:` URL at the first request. By default, it must exist. */
+  readonly create?: boolean | undefined;
+  /** The caller has used this directory before. If it is now empty or missing, it counts as an unmounted disk. Overrides `create`. */
+  readonly wasUsed?: boolean | undefined;
+  /** Repeats requests after a short outage. For commands; the uploader has its own retries. */
+  readonly retries?: boolean | undefined;
+}
