@@ -1,10 +1,9 @@
+import { type Finding, setAsideFindings } from '#client/health/index.ts';
 import { formatBytes, pluralize } from '#notation';
 import { DiskError, inspectDirectoryLock, nodePlatform } from '#platform';
 import { findingRows, type RecoveryFinding, verifyDirectory } from '#storage';
 import { type Progress, progressBar } from '../common/progress.ts';
 import { adviseOnDiskError } from '../disk-advice.ts';
-import { setAsideFindings } from './disk-findings.ts';
-import type { Finding } from './finding.ts';
 
 const what = 'Data';
 

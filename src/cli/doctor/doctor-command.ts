@@ -1,7 +1,10 @@
 import { dirname } from 'node:path';
-import { type Cluster, findPeerWarnings } from '#client';
+import type { Cluster } from '#client';
+import { checkHealth, type Finding } from '#client/health/index.ts';
 import { type Disk, loopbackHosts, nodePlatform, programVersion, securityErrorOf } from '#platform';
 import { parsePort } from '../addresses.ts';
+import { nextStepOf } from '../group/lag-causes.ts';
+import { abortCommandOf } from '../transaction/transactions.ts';
 import { CliError } from '../cli-error.ts';
 import { readCredentials } from '../client-settings.ts';
 import { type AdminFlags, hasBootstrapServers } from '../common/admin-flags.ts';
@@ -9,13 +12,8 @@ import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printColoured, printExplanation } from '../print.ts';
 import { portProblem } from '../up/free-ports.ts';
-import { backupFindings } from './backup-findings.ts';
-import { clusterFindings } from './cluster-findings.ts';
-import type { Finding } from './finding.ts';
-import { groupFindings } from './group-findings.ts';
-import { inspectCluster } from './inspect-cluster.ts';
+import { openBrokerProbes } from './broker-probes.ts';
 import { diskFinding, nodeVersionFinding, portFinding } from './machine-findings.ts';
-import { transactionFindings } from './transaction-findings.ts';
 
 export interface DoctorFlags extends AdminFlags {
   data?: string;
@@ -48,16 +46,9 @@ function closestExistingDirectory(disk: Disk, directory: string): string {
 async function checkCluster(flags: DoctorFlags): Promise<Finding[]> {
   try {
     const credentials = await readCredentials(flags);
-    const check = async (cluster: Cluster) => {
-      const [status, ...others] = await Promise.all([
-        inspectCluster(cluster, credentials),
-        groupFindings(cluster),
-        transactionFindings(cluster),
-        backupFindings(cluster),
-      ]);
-      const warnings = status.goals === undefined ? [] : await findPeerWarnings(cluster);
-      const peers = warnings.map(({ problem, advice }): Finding => ({ what: 'Peers', level: 'warn', seen: problem, advice }));
-      return [...clusterFindings(status), ...peers, ...others.flat()];
+    const check = (cluster: Cluster) => {
+      const probes = openBrokerProbes(cluster.clock, credentials);
+      return checkHealth(cluster, probes, { nextStepOf, abortCommandOf }).finally(probes.close);
     };
     return await withCluster(flags, check, { usesPrivateApis: true });
   } catch (error) {

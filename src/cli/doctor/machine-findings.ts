@@ -1,5 +1,5 @@
+import type { Finding } from '#client/health/index.ts';
 import { requiredNodeVersion } from '#platform';
-import type { Finding } from './finding.ts';
 
 /** Limits for free disk space: `doctor` warns below 5 GB, and the check fails below 0.5 GB. */
 const warnBelowBytes = 5e9;

@@ -8,7 +8,7 @@ import { describeBrokers } from './brokers.ts';
 import { type GoalProgress, readGoalProgress } from './goals.ts';
 import { describeLogDirectories, type LogDirectory } from './log-dirs.ts';
 import { findPeerWarnings } from './peer-warnings.ts';
-import { type Quorum, readQuorum } from './quorum.ts';
+import { maxSinceFetchMs, type Quorum, readQuorum } from './quorum.ts';
 import { createRequestError } from './request-error.ts';
 
 /** A registered broker, or a voter that is no broker. */
@@ -52,8 +52,6 @@ export interface ClusterStatus {
 
 /** The status matters most when brokers are down, so it does not wait long for them. */
 const requestTimeoutMs = 3_000;
-/** A running voter fetches at least every 0.5 s. */
-const maxSinceFetchMs = 5_000n;
 
 /**
  * Describes all nodes, the goals and the running moves. One broker must respond. If another broker or the controller does not, its values

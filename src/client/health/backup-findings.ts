@@ -1,5 +1,6 @@
-import { type BackupStatus, type Cluster, ClusterWithTimeouts, ifAvailable, readBackupStatus } from '#client';
 import { formatDuration, pluralize } from '#notation';
+import { type BackupStatus, readBackupStatus } from '../admin/backup.ts';
+import { type Cluster, ClusterWithTimeouts, ifAvailable } from '../cluster.ts';
 import type { Finding } from './finding.ts';
 
 const timeoutMs = 3_000;

@@ -1,6 +1,6 @@
-import type { GoalProgress } from '#client';
 import { findLayoutWarnings, type Layout } from '#metadata';
 import { formatBrokerIds, pluralize } from '#notation';
+import type { GoalProgress } from '../admin/goals.ts';
 import type { Finding } from './finding.ts';
 
 /** The open goals of a cluster. */

@@ -1,15 +1,16 @@
-import { type Cluster, ClusterWithTimeouts, countGroupMembers, diagnoseListedGroups, listReachableGroups } from '#client';
 import { pluralize } from '#notation';
-import { escapeControlCharacters, NetworkError } from '#platform';
-import { KafkaError } from '#protocol';
-import { nextStepOf } from '../group/lag-causes.ts';
-import type { Finding } from './finding.ts';
+import { escapeControlCharacters } from '#platform';
+import { type Cluster, ClusterWithTimeouts } from '../cluster.ts';
+import { diagnoseListedGroups } from '../diagnosis/diagnosed-groups.ts';
+import type { LagCause } from '../diagnosis/facts.ts';
+import { countGroupMembers, listReachableGroups } from '../groups/list-groups.ts';
+import { type Finding, notChecked } from './finding.ts';
 
 const maxListedGroups = 10;
 const requestTimeoutMs = 3_000;
 
 /** Reports each group that is behind, with the reason. Groups without members come last, because they are often just unused. */
-export async function groupFindings(slowCluster: Cluster): Promise<Finding[]> {
+export async function groupFindings(slowCluster: Cluster, nextStepOf: (groupId: string, cause: LagCause) => string): Promise<Finding[]> {
   const cluster = new ClusterWithTimeouts(slowCluster, 0, requestTimeoutMs);
   try {
     const groups = await listReachableGroups(cluster);
@@ -34,7 +35,6 @@ export async function groupFindings(slowCluster: Cluster): Promise<Finding[]> {
     const seen = `${behind.length - maxListedGroups} more are behind`;
     return [...findings, { what: 'Groups', level: 'warn', seen, advice: 'Run: kafka-lite-cluster group list' }];
   } catch (error) {
-    if (!(error instanceof KafkaError || error instanceof NetworkError)) throw error;
-    return [{ what: 'Groups', level: 'warn', seen: `not checked: ${error.message}` }];
+    return notChecked('Groups', error);
   }
 }

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { type ClusterStatus, clusterFindings } from './cluster-findings.ts';
+import { clusterFindings, type InspectedCluster } from './cluster-findings.ts';
 
 const voters = [1, 2, 3].map((id) => ({ id, lag: 0, sinceFetchMs: 0, sinceCaughtUpMs: 0 }));
 
-const healthyCluster: ClusterStatus = {
+const healthyCluster: InspectedCluster = {
   brokers: [{ id: 1, address: 'localhost:8080', reached: true }],
   controller: 1,
   voters: voters,
@@ -18,7 +18,7 @@ const healthyCluster: ClusterStatus = {
   ],
 };
 
-const formatFindings = (seen: ClusterStatus) => clusterFindings(seen).map(({ what, level, seen: saw }) => `${level} ${what}: ${saw}`);
+const formatFindings = (seen: InspectedCluster) => clusterFindings(seen).map(({ what, level, seen: saw }) => `${level} ${what}: ${saw}`);
 
 test('for a fenced broker, doctor advises to start it or to retire it', () => {
   const [finding] = clusterFindings({ ...healthyCluster, brokers: [{ id: 4, address: 'localhost:8083', reached: false }] });
@@ -32,7 +32,7 @@ test('for a fenced broker, doctor advises to start it or to retire it', () => {
 });
 
 test('doctor reports each problem of an unhealthy cluster, with advice', () => {
-  const unhealthy: ClusterStatus = {
+  const unhealthy: InspectedCluster = {
     brokers: [
       { id: 1, address: 'localhost:8080', reached: true },
       { id: 2, address: 'kafka-2:9092', reached: false, reason: 'there is no such host' },

@@ -29,7 +29,7 @@ export interface BrokerReachability {
 }
 
 /** The state of a cluster, as inspected by `doctor`. */
-export interface ClusterStatus {
+export interface InspectedCluster {
   readonly brokers: readonly BrokerReachability[];
   readonly controller: number;
   /** Whether the user may describe the cluster. Otherwise, the cluster does not report its quorum and disks. */
@@ -66,7 +66,7 @@ export function clusterFindings({
   partitions,
   layout,
   goals,
-}: ClusterStatus): Finding[] {
+}: InspectedCluster): Finding[] {
   // If no voter is a broker, all brokers are meant to be observers.
   const hasSeparateControllers = voters?.every((voter) => brokers.every(({ id }) => id !== voter.id));
   const isKafka = brokers.some(({ supportsGoals }) => supportsGoals === false);

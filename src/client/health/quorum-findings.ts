@@ -1,5 +1,6 @@
 import { adviseOnVoters, countSpareVoters } from '#metadata';
 import { pluralize } from '#notation';
+import { maxSinceFetchMs } from '../admin/quorum.ts';
 import type { Finding } from './finding.ts';
 
 /** The state of a voter of the metadata quorum, as seen by its leader. */
@@ -12,8 +13,6 @@ export interface VoterStatus {
   readonly sinceCaughtUpMs: number | undefined;
 }
 
-/** `doctor` warns about a voter whose last fetch is longer ago than this. A healthy voter fetches at least every 0.5 s. */
-export const maxSinceFetchMs = 5_000;
 const maxSinceCaughtUpMs = 5_000;
 const kafkaAdviceOnVoters = 'Run three or five controllers. To add one, use `kafka-metadata-quorum.sh add-controller`.';
 

@@ -1,4 +1,3 @@
-import { type Cluster, ClusterWithTimeouts, type GoalProgress, metadataTopic, nameOf, readGoalProgress, readTopicSettings } from '#client';
 import type { Layout } from '#metadata';
 import { type Address, formatAddress, NetworkError, programVersion, securityErrorOf, sleep } from '#platform';
 import { KafkaError, type ResponseOf } from '#protocol';
@@ -8,18 +7,18 @@ import { describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
 import { describeQuorum } from '#protocol/apis/describe-quorum.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
 import { describeClusterGoals } from '#protocol/extensions/cluster-goals.ts';
-import type { ClientCredentials } from '#security';
-import { BrokerHttp, NoResponseError } from '../common/broker-http.ts';
+import { readGoalProgress } from '../admin/goals.ts';
+import { maxSinceFetchMs, metadataTopic } from '../admin/quorum.ts';
+import { readTopicSettings } from '../admin/settings.ts';
+import { type Cluster, ClusterWithTimeouts, ifAvailable } from '../cluster.ts';
+import { nameOf } from '../metadata.ts';
 import type { CertificateExpiry } from './certificate-findings.ts';
 import { type ClockSkew, minimumSkewMs } from './clock-findings.ts';
-import type { BrokerReachability, ClusterStatus } from './cluster-findings.ts';
+import type { BrokerReachability, InspectedCluster } from './cluster-findings.ts';
 import type { DirectoryStatus } from './disk-findings.ts';
-import { maxSinceFetchMs, type VoterStatus } from './quorum-findings.ts';
-import { certificateRemainingMs } from './read-certificate.ts';
+import type { VoterStatus } from './quorum-findings.ts';
 
 const brokerTimeoutMs = 3_000;
-/** Timeout for reading a broker's clock over HTTP. It is short, because a broker that does not serve HTTP may never respond. */
-const clockTimeoutMs = 1_000;
 /** How long voters need to find a newly elected leader and fetch from it. */
 const leaderDiscoveryMs = 1_500;
 const minInsyncReplicas = 'min.insync.replicas';
@@ -29,8 +28,16 @@ interface BrokerAddress extends Address {
   readonly rack: string | null;
 }
 
+/** Reads what the Kafka protocol does not report. Each result is undefined if the broker does not respond. */
+export interface BrokerProbes {
+  /** The `Date` header of an HTTP response. */
+  readDate(broker: Address): Promise<string | undefined>;
+  /** Milliseconds until the certificate expires. Undefined without TLS. */
+  readCertificateRemainingMs(broker: Address): Promise<number | undefined>;
+}
+
 /** Collects the state of a cluster for `doctor`. */
-export async function inspectCluster(cluster: Cluster, credentials: ClientCredentials = {}): Promise<ClusterStatus> {
+export async function inspectCluster(cluster: Cluster, probes: BrokerProbes): Promise<InspectedCluster> {
   const { brokers, topics, controllerId } = await cluster.send('anyone', metadata, { topics: null, allowAutoTopicCreation: false });
   const registered = await registeredBrokers(cluster);
   const brokerAddresses = [...brokers.map(({ nodeId, host, port, rack }) => ({ id: nodeId, host, port, rack })), ...registered].sort(
@@ -51,7 +58,9 @@ export async function inspectCluster(cluster: Cluster, credentials: ClientCreden
   const quorumOrDenied = await readQuorumStatus(cluster);
   const mayDescribe = quorumOrDenied !== 'denied';
   const quorum = mayDescribe ? quorumOrDenied : undefined;
-  const goals = (quorum?.leader ?? -1) < 0 ? undefined : await readGoals(cluster);
+  const hasController = (quorum?.leader ?? -1) >= 0;
+  // The goals are undefined in Apache Kafka, and if the controller fails at this moment.
+  const goals = hasController ? await ifAvailable(() => readGoalProgress(new ClusterWithTimeouts(cluster, 0, brokerTimeoutMs))) : undefined;
   // Metadata also lists the replicas that a move is still adding.
   const replicasBeforeMove = new Map(goals?.runningMoves.map((move) => [nameOf(move), move.from.length]));
   const partitions = topics.flatMap(({ name: topic, partitions: partitionStates }) =>
@@ -84,23 +93,13 @@ export async function inspectCluster(cluster: Cluster, credentials: ClientCreden
     controller: quorum === undefined ? controllerId : quorum.leader,
     voters: quorum?.voters,
     observers: (quorum?.observers ?? []).filter((id) => !goals?.retired.includes(id)),
-    clocks: await measureClockSkew(cluster, reachable, credentials),
-    certificates: await readCertificates(cluster, reachable, credentials),
+    clocks: await measureClockSkew(cluster, reachable, probes),
+    certificates: await readCertificates(reachable, probes),
     directories,
     partitions,
     layout: mayDescribe ? layout : undefined,
     goals,
   };
-}
-
-/** Undefined in Apache Kafka, and if the controller fails at this moment. */
-async function readGoals(cluster: Cluster): Promise<GoalProgress | undefined> {
-  try {
-    return await readGoalProgress(new ClusterWithTimeouts(cluster, 0, brokerTimeoutMs));
-  } catch (error) {
-    if (error instanceof KafkaError || error instanceof NetworkError) return undefined;
-    throw error;
-  }
 }
 
 async function checkBroker(cluster: Cluster, { id, host, port }: BrokerAddress): Promise<BrokerReachability> {
@@ -193,40 +192,23 @@ async function readMinIsr(cluster: Cluster, topics: readonly string[]): Promise<
   );
 }
 
-async function readCertificates(
-  { clock }: Cluster,
-  brokers: readonly BrokerAddress[],
-  { tls }: ClientCredentials,
-): Promise<CertificateExpiry[]> {
-  if (tls === undefined) return [];
+async function readCertificates(brokers: readonly BrokerAddress[], probes: BrokerProbes): Promise<CertificateExpiry[]> {
   const expiries = await Promise.all(
-    brokers.map(async (broker) => ({ id: broker.id, remainingMs: await certificateRemainingMs(broker, tls, clock, brokerTimeoutMs) })),
+    brokers.map(async (broker) => ({ id: broker.id, remainingMs: await probes.readCertificateRemainingMs(broker) })),
   );
   return expiries.flatMap(({ id, remainingMs }) => (remainingMs === undefined ? [] : [{ id, remainingMs }]));
 }
 
 /** Measures the clock skew of each broker that serves HTTP. */
-async function measureClockSkew(
-  { clock }: Cluster,
-  brokers: readonly BrokerAddress[],
-  credentials: ClientCredentials,
-): Promise<ClockSkew[]> {
-  const http = new BrokerHttp({ timeoutMs: clockTimeoutMs, credentials });
-  try {
-    const seen = await Promise.all(
-      brokers.map(async ({ id, host, port }) => {
-        const sentAt = clock.now();
-        const response = await http.get({ host, port }, '/healthz').catch((error: unknown) => {
-          if (error instanceof NoResponseError) return undefined;
-          throw error;
-        });
-        return { id, skewMs: minimumSkewMs(response?.date, sentAt, clock.now()) };
-      }),
-    );
-    return seen.flatMap(({ id, skewMs }) => (skewMs === undefined ? [] : [{ id, skewMs }]));
-  } finally {
-    http.close();
-  }
+async function measureClockSkew({ clock }: Cluster, brokers: readonly BrokerAddress[], probes: BrokerProbes): Promise<ClockSkew[]> {
+  const seen = await Promise.all(
+    brokers.map(async (broker) => {
+      const sentAt = clock.now();
+      const date = await probes.readDate(broker);
+      return { id: broker.id, skewMs: minimumSkewMs(date, sentAt, clock.now()) };
+    }),
+  );
+  return seen.flatMap(({ id, skewMs }) => (skewMs === undefined ? [] : [{ id, skewMs }]));
 }
 
 async function describeDirectories(cluster: Cluster, broker: number): Promise<DirectoryStatus[]> {

@@ -1,13 +1,14 @@
-import { type Cluster, ClusterWithTimeouts, findHangingTransactions, hangingTransactionAsJson, nameOf } from '#client';
-import { NetworkError } from '#platform';
-import { KafkaError } from '#protocol';
-import { abortCommandOf } from '../transaction/transactions.ts';
-import type { Finding } from './finding.ts';
+import { type Cluster, ClusterWithTimeouts } from '../cluster.ts';
+import { nameOf } from '../metadata.ts';
+import type { TransactionStart } from '../transactions/abort-transaction.ts';
+import { findHangingTransactions } from '../transactions/hanging-transactions.ts';
+import { hangingTransactionAsJson } from '../transactions/transaction-json.ts';
+import { type Finding, notChecked } from './finding.ts';
 
 const timeoutMs = 3_000;
 
 /** Reports hanging transactions. Other checks report the partitions that have no leader. */
-export async function transactionFindings(cluster: Cluster): Promise<Finding[]> {
+export async function transactionFindings(cluster: Cluster, abortCommandOf: (start: TransactionStart) => string): Promise<Finding[]> {
   const what = 'Transactions';
   try {
     const { hanging } = await findHangingTransactions(new ClusterWithTimeouts(cluster, timeoutMs));
@@ -18,7 +19,6 @@ export async function transactionFindings(cluster: Cluster): Promise<Finding[]> 
     const command = others.length === 0 ? abortCommandOf(first) : 'kafka-lite-cluster transaction find-hanging';
     return [{ what, level: 'warn', seen, advice: `It never times out, so abort it. Run: ${command}` }];
   } catch (error) {
-    if (!(error instanceof KafkaError || error instanceof NetworkError)) throw error;
-    return [{ what, level: 'warn', seen: `not checked: ${error.message}` }];
+    return notChecked(what, error);
   }
 }

@@ -1,0 +1,39 @@
+import { connect } from 'node:tls';
+import type { BrokerProbes } from '#client/health/index.ts';
+import { type Address, type ClientTls, type Clock, clientTlsOptions } from '#platform';
+import type { ClientCredentials } from '#security';
+import { BrokerHttp, NoResponseError } from '../common/broker-http.ts';
+
+/** Timeout for reading a broker's clock over HTTP. It is short, because a broker that does not serve HTTP may never respond. */
+const clockTimeoutMs = 1_000;
+const certificateTimeoutMs = 3_000;
+
+/** Reads the clocks and certificates of brokers, over connections of its own. */
+export function openBrokerProbes(clock: Clock, credentials: ClientCredentials = {}): BrokerProbes & { close(): void } {
+  const http = new BrokerHttp({ timeoutMs: clockTimeoutMs, credentials });
+  return {
+    async readDate(broker) {
+      try {
+        return (await http.get(broker, '/healthz')).date;
+      } catch (error) {
+        if (error instanceof NoResponseError) return undefined;
+        throw error;
+      }
+    },
+    readCertificateRemainingMs: async (broker) => credentials.tls && certificateRemainingMs(broker, credentials.tls, clock),
+    close: () => http.close(),
+  };
+}
+
+/** Returns the time until the certificate of a broker expires, in milliseconds. Returns undefined if the broker does not respond in time. */
+function certificateRemainingMs({ host, port }: Address, tls: ClientTls, clock: Clock): Promise<number | undefined> {
+  return new Promise((resolve) => {
+    const socket = connect({ host, port, timeout: certificateTimeoutMs, ...clientTlsOptions(host, tls) }, () => {
+      resolve(Date.parse(socket.getPeerCertificate().valid_to) - clock.now());
+      socket.destroy();
+    });
+    socket.on('timeout', () => socket.destroy());
+    socket.on('error', () => resolve(undefined));
+    socket.on('close', () => resolve(undefined));
+  });
+}
