@@ -1,9 +1,12 @@
+import { createHash } from 'node:crypto';
 import { type Address, backoffMs, isDnsName, isSameAddress } from '#platform';
 import type { Peer as Recipient } from '#transport';
-import { clusterIdOf } from './cluster-id.ts';
 import type { NodeView, RequestSender, StateTransitions } from './state.ts';
 import type { DiscoveryResponse, FormationState, RaftEffect, RaftRequest, RaftResponse, ReplicaKey, Voter } from './types.ts';
-import { isSameReplica, majorityOf } from './voters.ts';
+import { isSameReplica, majorityOf, sortById } from './voters.ts';
+
+/** Ids that Kafka reserves: the zero UUID and the id of the metadata topic. */
+const reservedIds: readonly string[] = ['AAAAAAAAAAAAAAAAAAAAAA', 'AAAAAAAAAAAAAAAAAAAAAQ'];
 
 /** Discovery interval during the first second, so that brokers that start together find each other quickly. */
 const initialDiscoveryIntervalMs = 20;
@@ -284,4 +287,19 @@ function isOtherName(one: Address, other: Address): boolean {
 
 function isFirstOccurrence(address: Address, index: number, all: readonly Address[]): boolean {
   return all.findIndex((other) => isSameAddress(other, address)) === index;
+}
+
+/**
+ * Derives the cluster id from the initial voter set. Every broker has this voter set in its log, so all brokers derive the same cluster id.
+ * Different clusters get different ids, because the directory ids of the voters are random.
+ */
+function clusterIdOf(initialVoters: readonly Voter[]): string {
+  const content = sortById(initialVoters).map(({ id, directoryId, address }) => [id, directoryId, address.host, address.port]);
+  for (let attempt = 0; ; attempt++) {
+    const digest = createHash('sha256')
+      .update(JSON.stringify([attempt, content]))
+      .digest();
+    const id = digest.subarray(0, 16).toString('base64url');
+    if (!id.startsWith('-') && !reservedIds.includes(id)) return id;
+  }
 }

@@ -1,7 +1,6 @@
 import type { LogConfig } from '#storage';
 import { type ConfigResource, emptyImage, type MetadataImage, replicationFactorOf } from '../image/image.ts';
 import { brokerConfigs } from './broker-configs.ts';
-import { computedBrokerDefault, defaultMinInsyncReplicas, defaultReplicationFactor } from './computed-defaults.ts';
 import { type BrokerConfigSynonym, type ConfigDefinition, type ConfigType, defineConfig } from './definition.ts';
 import { groupConfigs } from './group-configs.ts';
 import { clampToGroupLimits } from './group-limits.ts';
@@ -9,6 +8,14 @@ import { parseConfigValue, validateConfigValue } from './parse.ts';
 import { sameAsTotalRetention } from './tiering-rules.ts';
 import { restoreInProgress, topicConfigs, topicConfigsHiddenIfUnset } from './topic-configs.ts';
 import { configTable, findConfigDefinition } from './validate.ts';
+
+/** Broker configs whose default value is calculated by {@link defaultReplicationFactor}. */
+const replicationFactorConfigs = new Set([
+  'default.replication.factor',
+  'offsets.topic.replication.factor',
+  'transaction.state.log.replication.factor',
+  'share.coordinator.state.topic.replication.factor',
+]);
 
 /** Where the value of a config was set, in order of precedence. */
 export type ConfigSource = 'topic' | 'group' | 'client-metrics' | 'dynamic-broker' | 'dynamic-default-broker' | 'static' | 'default';
@@ -372,4 +379,27 @@ function parseList(text: string): readonly string[] {
 
 function toCompressionLevel(level: number, codec: 'gzip' | 'zstd'): number | undefined {
   return codec === 'gzip' && level === -1 ? undefined : level;
+}
+
+/**
+ * Default of default.replication.factor: 3, or the number of registered brokers if there are fewer. Fenced brokers count as registered, so
+ * the default does not change while a broker is down.
+ */
+function defaultReplicationFactor(image: MetadataImage): number {
+  return Math.min(Math.max(image.brokers.all().length, 1), 3);
+}
+
+/**
+ * Default of min.insync.replicas: 2 for a replication factor of at least 3, else 1. With three replicas and the value 2, producers can
+ * still write while one broker is down.
+ */
+function defaultMinInsyncReplicas(replicationFactor: number): number {
+  return replicationFactor >= 3 ? 2 : 1;
+}
+
+/** Default of a broker config that depends on the number of registered brokers. Undefined for configs with a fixed default. */
+function computedBrokerDefault(image: MetadataImage, name: string): string | undefined {
+  if (replicationFactorConfigs.has(name)) return String(defaultReplicationFactor(image));
+  if (name === 'min.insync.replicas') return String(defaultMinInsyncReplicas(defaultReplicationFactor(image)));
+  return undefined;
 }

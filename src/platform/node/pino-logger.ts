@@ -6,7 +6,11 @@ import type { Logger } from '../log.ts';
 import { LogLimiter } from '../log-limiter.ts';
 import { NodeClock } from './clock.ts';
 import { formatLogLine } from './format-log-line.ts';
-import { shortenFields, shortenText } from './shorten-fields.ts';
+
+/** Maximum length of a string in a log line. Longer strings, such as a stack trace with a long message, are truncated. */
+const maxTextLength = 4_000;
+/** Maximum number of list items in a log line. */
+const maxItems = 100;
 
 /** Destination of complete log lines. */
 export interface LineDestination {
@@ -75,4 +79,29 @@ function openStderr(pino: typeof import('pino').pino): LineDestination {
   // Without an error handler, a failed write would crash the process. The logger continues with the next line.
   stream.on('error', () => {});
   return stream;
+}
+
+/**
+ * Shortens long texts and lists in the fields of a log line. Clients choose some of them: a request can contain megabytes of topic names.
+ * Returns the same object if nothing is too long.
+ */
+function shortenFields(fields: Record<string, unknown>): Record<string, unknown> {
+  let shortened: Record<string, unknown> | undefined;
+  for (const [key, value] of Object.entries(fields)) {
+    const short = shortenValue(value);
+    if (short === value) continue;
+    shortened ??= { ...fields };
+    shortened[key] = short;
+  }
+  return shortened ?? fields;
+}
+
+function shortenText(text: string): string {
+  return text.length > maxTextLength ? `${text.slice(0, maxTextLength)}... (${text.length} characters)` : text;
+}
+
+function shortenValue(value: unknown): unknown {
+  if (typeof value === 'string') return shortenText(value);
+  if (Array.isArray(value) && value.length > maxItems) return [...value.slice(0, maxItems), `... (${value.length} items)`];
+  return value;
 }
