@@ -165,7 +165,7 @@ function commitsOf(
   // In a share group, one long job holds back the start offset while all other records are processed.
   const consumed = shareLag === undefined ? Number(committedOffset - previous.offset) : input! + previous.lags.at(-1)! - lag;
   if (consumed < 0 && shareLag === undefined) return [];
-  // It is unknown for how long a new owner has worked.
+  // Skip the first commit of a new owner, because the time that the owner has worked is unknown.
   if (!(consumed > 0) || Number.isNaN(lag) || owner?.memberId !== previous.owner?.memberId) return previous.commits;
   const waitedMs = shareLag !== undefined ? 0 : owner?.isPresent ? previous.ownedMs : Math.max(0, previous.waitingMs);
   return [...previous.commits, { consumed, busyMs: waitedMs + elapsedMs, lag }].slice(-keptCommits);

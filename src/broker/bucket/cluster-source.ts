@@ -145,7 +145,7 @@ export class ClusterSource implements BackupSource {
     const states = Array.from(leaders.values(), ({ writeState }) => writeState);
     const hasLeft = (id: number) => brokers.get(id)?.inControlledShutdown === true;
     let isFinal = states.length > 0 && states.every((state) => state === writeStates.closed) && this.#failures.keys().every(hasLeft);
-    // That broker may lead a partition that this one does not know yet.
+    // Newer metadata is a problem, because that broker may lead a partition that the controller does not know yet.
     for (const [id, { metadataOffset }] of leaders)
       if (metadataOffset > offset) problems.add(`broker ${id} has newer metadata than the controller`);
     for (const { id: topicId, name: topic, partitions: expected } of topics.all()) {

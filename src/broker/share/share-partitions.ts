@@ -120,7 +120,7 @@ export class SharePartitions {
       onFenced: () => this.closeUnused(key, opened),
     });
     try {
-      // Otherwise, a new leader could choose another offset for a group that starts at the latest one.
+      // Save the start offset now. A new leader could otherwise choose another one for a group that starts at the latest offset.
       if (isNew) await opened.saveStart();
     } catch (error) {
       opened.close();

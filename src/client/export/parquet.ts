@@ -1,6 +1,6 @@
 import { ByteWriter, ParquetWriter } from 'hyparquet-writer';
 import type { ValueType } from '#schemas';
-import { type RowEncoder, type StructCell } from './cells.ts';
+import type { RowEncoder, StructCell } from './cells.ts';
 
 type SchemaElement = ParquetWriter['schema'][number];
 

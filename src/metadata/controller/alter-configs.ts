@@ -193,7 +193,7 @@ function validateChange(state: ControllerState, change: ResourceChange): void {
       'min.insync.replicas must be the same on all brokers; set it for a topic, or for all brokers (without a broker id)',
     );
   }
-  // Otherwise the number of voters would change with each controller election.
+  // Reject a value for one broker, because the number of voters would change with each controller election.
   if (change.resource === 'broker' && change.name !== '' && changed.includes('controller.quorum.target.voters'))
     throw new KafkaError('INVALID_CONFIG', 'controller.quorum.target.voters applies to the cluster; set it without a broker id');
   checkChangedConfigs(change.resource, change.after, changed);

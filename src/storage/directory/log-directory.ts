@@ -420,7 +420,7 @@ export class LogDirectory {
     assert(failure, `${this.path}/${name} cannot be renamed to -stray, because its log is not corrupt`);
     const { topicId } = this.#partitions.get(name) ?? this.#failed.get(name) ?? {};
     const stray = this.setAside.nameFor({ topic, partition });
-    // Otherwise, the next start would put the corrupt log back.
+    // Remove the salvage marker first, because the next start would otherwise put the corrupt log back.
     if (readMarker(this.#host.disk, `${this.path}/${name}`))
       await this.#health.runDiskOperation(() => unmarkSalvage(this.#host.disk, `${this.path}/${name}`));
     await this.#closeAndRename(topic, partition, stray);

@@ -67,7 +67,7 @@ export async function restoreFromJournal(options: RestoreOptions): Promise<void>
       const message = `The disk of ${directory} is full, so acknowledged records cannot be restored from the journal. ${advice}`;
       if (isLastAttempt) throw new LogDirectoryError(directory, message, { cause: error });
     }
-    // This is often enough, together with the ballast file, which the failed write has deleted.
+    // Shrink the journal and retry. That often frees enough space, because the failed write has also deleted the ballast file.
     await shrinkJournal(disk, directory);
   }
 }

@@ -86,7 +86,7 @@ export class Repairs {
     const { disk } = this.#options;
     if (directory !== undefined) disk.removeDirectory(directory);
     for (const file of files) disk.remove(file);
-    // Otherwise a power failure could restore the files next to new records, or next to their compacted copy.
+    // Sync the removal. A power failure could otherwise restore the files next to new records, or next to their compacted copy.
     const [segment] = rename ? files : files.filter((file) => /(\.log|journal\.\d)$/.test(file));
     if (segment !== undefined) await this.#syncParentOf(segment);
     if (!tail) return;

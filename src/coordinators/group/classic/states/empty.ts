@@ -1,6 +1,6 @@
 import { KafkaError } from '#protocol';
 import { prepareRebalance } from '../rebalance.ts';
-import { type ClassicState, type RebalancingGroup } from '../state.ts';
+import type { ClassicState, RebalancingGroup } from '../state.ts';
 
 function rejectUnknownMember({ groupId }: RebalancingGroup): never {
   throw new KafkaError('UNKNOWN_MEMBER_ID', `group ${groupId} has no members`);
