@@ -38,8 +38,7 @@ export {
   visitLogDirectories,
 } from './admin/log-dirs.ts';
 export { hasReplicaOutsideIsr, readMoves } from './admin/moves.ts';
-export { findPeerWarnings } from './admin/peer-warnings.ts';
-export { metadataTopic, type Quorum, readQuorum } from './admin/quorum.ts';
+export { type Quorum, readQuorum } from './admin/quorum.ts';
 export {
   alterSettings,
   describeSettings,
@@ -51,7 +50,7 @@ export {
 export { countRecords, readPartitionTotals, sumTotals, type TopicTotals } from './admin/topic-totals.ts';
 export { ByteParts } from './byte-parts.ts';
 export { CachingCluster } from './caching-cluster.ts';
-export { type Cluster, ClusterWithTimeouts, ifAvailable, type Recipient, type SendOptions } from './cluster.ts';
+export { type Cluster, ClusterWithTimeouts, type Recipient, type SendOptions } from './cluster.ts';
 export { type DecodeOptions, decodeBatches, maxDecompressedBytes, type ReadBatch } from './committed-records.ts';
 export { GroupConsumer } from './consumer/group-consumer.ts';
 export { resolvePosition } from './consumer/resolve-position.ts';
