@@ -52,6 +52,10 @@ export const campaigns: NamedPrograms = {
     summary: 'replace the CA of a cluster under load, and try the old certificates',
     command: ['test/campaigns/rotate-ca/main.ts'],
   },
+  soak: {
+    summary: 'run three secure brokers under a light load for 90 minutes, and check that memory and disk level off (needs Linux)',
+    command: ['test/campaigns/soak/main.ts'],
+  },
   disks: { summary: 'run the tests of storage and Raft under the file rules of Windows and macOS', command: vitestProject('disks-*') },
   raft: { summary: 'simulate Raft alone with many seeds', command: ['simulator/raft/main.ts'] },
   clients: { summary: "run third-party clients and Kafka's tools against three brokers", command: vitestProject('clients') },

@@ -9,8 +9,10 @@ import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
 import { BrokerCredentials, createKey } from '#security';
 import { encodeBrokerMessage } from '#security/broker-messages.ts';
 import { BrokerClient, type SaslClient } from '#transport';
-import { brokerIds, removedId, type SecureCluster, timeoutMs } from './secure-cluster.ts';
+import { brokerIds, type SecureCluster, timeoutMs } from '../../support/secure-cluster.ts';
 
+/** The broker that joins the cluster, and is removed again. */
+export const removedId = 4;
 /** A topic with one partition that only the campaign writes to. */
 export const secretTopic = 'secrets';
 

@@ -9,8 +9,8 @@ import { ClientLoop, recordValueFor } from '../../support/load/client-loop.ts';
 import { readLogs } from '../../support/load/final-reading.ts';
 import { JavaProducer, kafkaToolArguments } from '../../support/load/java-producer.ts';
 import { longestPause } from '../../support/load/pauses.ts';
+import { brokerIds, type SecureCluster, timeoutMs } from '../../support/secure-cluster.ts';
 import { until } from '../../support/until.ts';
-import { brokerIds, type SecureCluster, timeoutMs } from './secure-cluster.ts';
 
 const partitions = [0, 1, 2];
 

@@ -3,17 +3,18 @@ import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MetricsPage } from '../../support/metrics-page.ts';
 import { freePorts } from '../../support/ports.ts';
+import { brokerIds, SecureCluster, timeoutMs } from '../../support/secure-cluster.ts';
 import { until } from '../../support/until.ts';
-import { Intruder, secretTopic } from './intruder.ts';
+import { Intruder, removedId, secretTopic } from './intruder.ts';
 import { Load, type Period } from './load.ts';
-import { brokerIds, removedId, SecureCluster, timeoutMs } from './secure-cluster.ts';
 
 /** How long the brokers are observed after a command. It is longer than the fetch timeout of the metadata quorum. */
 const aftermathMs = 2_500;
 
 /** Replaces the CA of three brokers under load, `rounds` times. @returns the problems */
 export async function runRotations(rounds: number, report: (line: string) => void): Promise<string[]> {
-  const cluster = new SecureCluster(await freePorts(removedId));
+  const args = ['--config=offsets.topic.num.partitions=3', '--config=leader.imbalance.check.interval.seconds=1'];
+  const cluster = new SecureCluster(await freePorts(removedId), { args });
   const rotations = new Rotations(cluster, report);
   await rotations.run(rounds).catch((error: Error) => rotations.problems.push(error.stack ?? String(error)));
   for (const id of cluster.brokers.keys()) await cluster.stop(id, 'SIGKILL');

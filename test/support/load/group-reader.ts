@@ -20,6 +20,8 @@ export class GroupReader {
   readonly problems: string[] = [];
   /** Records that were delivered more than once, because their offsets were not committed yet when all brokers stopped. */
   repeated = 0;
+  /** All deliveries of records. */
+  received = 0;
 
   constructor(options: GroupReaderOptions) {
     this.#options = options;
@@ -58,6 +60,7 @@ export class GroupReader {
       memberId: random.uuid(),
       note: () => {},
       deliver: async ({ partition }, { offset, value }) => {
+        this.received++;
         this.repeated += Math.max(0, (this.#reader.positions[partition] ?? 0) - Number(offset));
         this.#reader.receive(partition, Number(offset), value ?? '');
       },

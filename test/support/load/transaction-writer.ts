@@ -27,6 +27,8 @@ export interface TransactionWriterOptions {
   readonly partitions: number;
   readonly transactionalId: string;
   readonly timeoutMs: number;
+  /** Pause after each transaction. By default there is none. */
+  readonly pauseMs?: number;
 }
 
 /**
@@ -94,6 +96,7 @@ export class TransactionWriter {
       this.#outcomes.push('unknown');
       try {
         this.#outcomes[number] = await this.#write(number);
+        if (this.#options.pauseMs !== undefined) await sleep(this.#options.pauseMs);
       } catch (error) {
         const { transactionalId } = this.#options;
         const { type, cause } = error as { type?: string; cause?: { type?: string } };

@@ -6,28 +6,35 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { credentialsIn } from '#certificates';
-import { mainFile, type Program, runMain } from '#cli/testing.ts';
+import { mainFile, Program } from '#cli/testing.ts';
 import type { Address } from '#platform';
-import type { KafkaClient } from '../../support/kafka-client.ts';
-import { LoadClients } from '../../support/load/clients.ts';
-import { runSuccessfully } from '../../support/processes.ts';
+import type { KafkaClient } from './kafka-client.ts';
+import { LoadClients } from './load/clients.ts';
+import { runSuccessfully } from './processes.ts';
 
-/** The brokers that stay in the cluster. */
+/** The brokers that clients bootstrap from. */
 export const brokerIds = [1, 2, 3];
-export const removedId = 4;
 export const timeoutMs = 90_000;
 
-const settings = ['offsets.topic.num.partitions=3', 'leader.imbalance.check.interval.seconds=1'];
 const adminSettings = 'kafka-lite-data/1/security/client.properties';
+
+export interface SecureClusterOptions {
+  /** The script that Node runs as a broker. Default: {@link mainFile}. */
+  readonly program?: string;
+  /** Additional arguments of each broker. */
+  readonly args: readonly string[];
+}
 
 /** Brokers that are started with `--secure` and `--join`, each in its own process, as the security guide describes. */
 export class SecureCluster {
-  readonly directory = mkdtempSync(join(tmpdir(), 'rotate-ca-'));
+  readonly directory = mkdtempSync(join(tmpdir(), 'secure-cluster-'));
   readonly brokers = new Map<number, Program>();
   readonly #ports: readonly number[];
+  readonly #options: SecureClusterOptions;
 
-  constructor(ports: readonly number[]) {
+  constructor(ports: readonly number[], options: SecureClusterOptions) {
     this.#ports = ports;
+    this.#options = options;
     process.on('exit', () => {
       for (const broker of this.brokers.values()) broker.signal('SIGKILL');
     });
@@ -56,8 +63,9 @@ export class SecureCluster {
 
   async start(id: number, { joinToken }: { joinToken?: string } = {}): Promise<Program> {
     const flags = [`--id=${id}`, `--port=${this.address(id).port}`, ...(id === 1 ? ['--secure'] : [])];
-    const args = ['broker', ...flags, ...settings.map((setting) => `--config=${setting}`)];
-    const broker = runMain(args, { cwd: this.directory, env: { KAFKA_LITE_JOIN: joinToken } });
+    const { program = mainFile, args } = this.#options;
+    const options = { cwd: this.directory, env: { KAFKA_LITE_JOIN: joinToken } };
+    const broker = new Program(process.execPath, [program, 'broker', ...flags, ...args], options);
     this.brokers.set(id, broker);
     await broker.until(`Broker ${id} running`, { timeoutMs });
     return broker;
@@ -75,12 +83,16 @@ export class SecureCluster {
   /** Runs a command of kafka-lite-cluster as the admin. @returns its standard output */
   async command(...args: string[]): Promise<string> {
     const options = { cwd: this.directory, env: { KAFKA_LITE_COMMAND_CONFIG: adminSettings }, timeoutMs };
-    return (await runSuccessfully(process.execPath, [mainFile, ...args], options)).trim();
+    return (await runSuccessfully(process.execPath, [this.#options.program ?? mainFile, ...args], options)).trim();
   }
 
-  /** Creates a client of the admin that trusts the current CA. */
+  /** Creates clients of the admin that trust the current CA. */
+  connect(): Promise<LoadClients> {
+    return LoadClients.connect(this.bootstrap, join(this.directory, adminSettings));
+  }
+
   async createClient(): Promise<KafkaClient> {
-    return (await LoadClients.connect(this.bootstrap, join(this.directory, adminSettings))).createKafkaClient();
+    return (await this.connect()).createKafkaClient();
   }
 
   /** Sends an HTTPS request, with `body` as a POST. Default: as the admin, on a new connection that trusts the current CA. */
