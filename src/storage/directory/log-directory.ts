@@ -80,6 +80,8 @@ const retentionCheckWhileFullMs = 5000;
 const idleCheckMs = 30_000;
 /** Interval of {@link LogDirectory.forgetEvictedRecords}. */
 const evictionCheckMs = 60_000;
+/** Full blocks stay in the tail cache for one to two of these intervals, unless newer batches need the space. */
+const tailExpiryMs = 30_000;
 /** Pause after saving an idle log, as a multiple of the time that this took. So saving takes at most a quarter of the time. */
 const idleSavePause = 3;
 
@@ -494,6 +496,7 @@ export class LogDirectory {
       clock.every(checkpointMs, () => inBackground(this.checkpoint(), 'save the checkpoints')),
       clock.every(diskCheckMs, () => this.monitor.check()),
       clock.every(diskCheckMs, () => this.#host.readAhead.expire()),
+      clock.every(tailExpiryMs, () => this.#host.cache.expire()),
       clock.every(retentionCheckWhileFullMs, () => void (this.monitor.isFull && this.applyRetention())),
       clock.every(idleCheckMs, () => inBackground(this.#idleSaving.run(), 'save idle logs')),
       clock.every(evictionCheckMs, () => inBackground(this.#evictionCheck.run(), 'check the page cache')),

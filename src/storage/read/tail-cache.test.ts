@@ -101,3 +101,21 @@ test('the memory of evicted batches is freed immediately, unless a read has retu
   expect(unread.length).toBe(0);
   expect(textsOf(read)).toEqual(['0:read']);
 });
+
+test('a block expires after it was full for a whole interval, but the last block of a partition stays', () => {
+  const cache = new TailCache(1_000_000);
+  const tail = cache.tail();
+  add(tail, 0n, 'x'.repeat(4000));
+  add(tail, 1n, 'y'.repeat(8000));
+  cache.expire();
+  add(tail, 2n, 'z'.repeat(16_000));
+  expect(tail.firstOffset).toBe(0n);
+
+  const firstOffsets = [1, 2, 3].map(() => {
+    cache.expire();
+    return tail.firstOffset;
+  });
+
+  expect(firstOffsets).toEqual([1n, 2n, 2n]);
+  expect(cache.usedBytes).toBe(16 * 1024);
+});

@@ -14,6 +14,8 @@ interface Block {
   /** Last offset of each batch, minus `firstOffset`. */
   lastOffsets: number[];
   positions: number[];
+  /** True if the block was already full at the last call of {@link TailCache.expire}. */
+  isOld: boolean;
 }
 
 /**
@@ -44,6 +46,14 @@ export class TailCache {
       },
       sizeChanged: (tail, bytes) => this.#handleSizeChange(tail, bytes),
     });
+  }
+
+  /**
+   * Evicts the blocks that were already full at the previous call. Otherwise, a light load would fill the cache with records that consumers
+   * have read long ago.
+   */
+  expire(): void {
+    for (const tail of this.#tails) tail.expire();
   }
 
   #handleSizeChange(growing: PartitionTail, bytes: number): void {
@@ -171,6 +181,12 @@ export class PartitionTail {
     while (this.evictOldest(0));
   }
 
+  /** See {@link TailCache.expire}. The last block stays. */
+  expire(): void {
+    while (this.#blocks[0]?.isOld && this.evictOldest(1));
+    for (const block of this.#blocks.slice(0, -1)) block.isOld = true;
+  }
+
   /** Evicts the oldest block, unless only `keep` blocks are left. @returns whether a block was evicted */
   evictOldest(keep: number): boolean {
     if (this.#blocks.length <= keep) return false;
@@ -185,7 +201,8 @@ export class PartitionTail {
   #addBlock(atLeastBytes: number): Block {
     const size = Math.max(Math.min(this.#nextBlockBytes, this.#budget.maxBlockBytes), atLeastBytes);
     this.#nextBlockBytes = Math.min(this.#nextBlockBytes * 2, maxBlockBytes);
-    const block: Block = { memory: new BlockMemory(size), used: 0, firstOffset: 0n, nextOffset: 0n, lastOffsets: [], positions: [] };
+    const memory = new BlockMemory(size);
+    const block: Block = { memory, used: 0, firstOffset: 0n, nextOffset: 0n, lastOffsets: [], positions: [], isOld: false };
     this.#blocks.push(block);
     this.#sealed = false;
     this.#budget.markAsUsed(this);
