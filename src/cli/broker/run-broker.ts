@@ -12,12 +12,14 @@ import {
   formatAddress,
   isError,
   type Logger,
+  limitHeapGrowth,
   memoryDisk,
   NetworkError,
   nodePlatform,
   type Platform,
   pinoLogger,
   releaseIdleMemory,
+  returnFreeMemory,
   returnLargeBuffers,
   stderrAuditOutput,
   type UserError,
@@ -73,7 +75,9 @@ export async function runBroker(
   if (!settings.advertisesLocalAddress && !settings.isSupervised) void warnIfUnknown(settings.advertisedHost);
   // The broker's timers do not keep the process alive. Without this call, Node could exit in the middle of a shutdown.
   const releaseProcess = keepProcessAlive();
+  limitHeapGrowth();
   releaseIdleMemory();
+  returnFreeMemory();
   returnLargeBuffers();
   const unhandled = Promise.withResolvers<never>();
   const onRejection = createRejectionListener(logger, unhandled.reject);

@@ -7,10 +7,14 @@ import { runInNewContext } from 'node:vm';
  */
 const versionsByFlag = {
   'heap-growing-percent': [12, 13, 14],
+  'semi-space-growth-factor': [12, 13, 14],
   'external-memory-accounted-in-global-limit': [13, 14],
   'optimize-for-size': [12, 13, 14],
   'incremental-marking-hard-trigger': [12, 13, 14],
 };
+
+/** Growth of the old generation between two major collections under a heavy load. */
+export const fastGrowthPercent = 200;
 
 /** Sets a flag of V8 if this runtime has it. Bun and Deno report a version of V8, but do not take its flags. */
 export function setV8Flag(name: keyof typeof versionsByFlag, value: number | boolean): void {
@@ -22,7 +26,7 @@ export function setV8Flag(name: keyof typeof versionsByFlag, value: number | boo
 /** Tunes the garbage collector for a process that handles many large buffers. */
 export function setHeapFlags(): void {
   // V8 counts the buffers of requests as growth of the heap, and would collect all garbage after every few megabytes of produced records.
-  setV8Flag('heap-growing-percent', 200);
+  setV8Flag('heap-growing-percent', fastGrowthPercent);
   // With this flag, V8 frees unused buffers when it collects young objects, which takes a tenth of the time. They use more memory until then.
   const minHeapLimit = 2 ** 30;
   if (getHeapStatistics().heap_size_limit >= minHeapLimit) setV8Flag('external-memory-accounted-in-global-limit', true);

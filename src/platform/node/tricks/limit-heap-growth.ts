@@ -1,0 +1,51 @@
+import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks';
+import { getHeapSpaceStatistics } from 'node:v8';
+import { fastGrowthPercent, setV8Flag } from './heap-flags.ts';
+import { clearTimeout, setTimeout } from './real-timers.ts';
+
+/** Garbage collections are rare if they are this far apart. */
+const defaultRareMs = { major: 10_000, minor: 50 };
+/** This many major collections in quick succession mean a heavy load. V8 runs two in a row when it reduces its memory. */
+const frequentMajors = 3;
+/** Growth of the old generation between two rare major collections. */
+const slowGrowthPercent = 25;
+/** Both semi-spaces together. Below this size, the young generation may always grow. */
+const smallYoungBytes = 16 * 1024 * 1024;
+
+/**
+ * Lets V8's heap grow only while garbage collections are frequent. A large heap saves CPU time under a heavy load. But V8 also reaches
+ * that size under a light load, only later, and then saves almost nothing.
+ */
+export function limitHeapGrowth(rareMs = defaultRareMs): void {
+  let quietTimer: NodeJS.Timeout | undefined;
+  let majorsInSeries = 0;
+  let lastMinorAt = 0;
+  let mayYoungGrow = true;
+
+  // Raise the percentage only for a series, because V8 reads it again after a collection, when it has swept the heap.
+  const afterMajor = () => {
+    if (++majorsInSeries === frequentMajors) setV8Flag('heap-growing-percent', fastGrowthPercent);
+    clearTimeout(quietTimer);
+    quietTimer = setTimeout(endSeries, rareMs.major).unref();
+  };
+  const endSeries = () => {
+    majorsInSeries = 0;
+    setV8Flag('heap-growing-percent', slowGrowthPercent);
+  };
+  // A running process cannot lower the maximum size of the young generation, but a factor of 1 stops its growth.
+  const afterMinor = (time: number) => {
+    const mayGrow = time - lastMinorAt < rareMs.minor || youngBytes() < smallYoungBytes;
+    if (mayGrow !== mayYoungGrow) setV8Flag('semi-space-growth-factor', mayGrow ? 2 : 1);
+    [lastMinorAt, mayYoungGrow] = [time, mayGrow];
+  };
+  new PerformanceObserver((entries) => {
+    for (const { detail, startTime } of entries.getEntries() as readonly { detail?: NodeGCPerformanceDetail; startTime: number }[]) {
+      if (detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR) afterMajor();
+      else if (detail?.kind === constants.NODE_PERFORMANCE_GC_MINOR) afterMinor(startTime);
+    }
+  }).observe({ type: 'gc' });
+}
+
+function youngBytes(): number {
+  return getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0;
+}
