@@ -1,5 +1,5 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { tools } from '#cli/kafka-tools/index.ts';
 import {
@@ -10,6 +10,7 @@ import {
   shortenedCampaigns,
 } from './compatibility/clients/short-runs.ts';
 import { generatedPages } from './documentation.ts';
+import { anchorsIn, isBroken, linksOf, pagesNamedIn } from './support/links.ts';
 import { codeBlocksOf, hasShellCommands, listMarkdownFiles } from './support/pages.ts';
 import { runSuccessfully } from './support/processes.ts';
 import {
@@ -30,23 +31,32 @@ test.each(generatedPages)('the generated file $path is up to date (npm run docs 
   expect(readFileSync(join(root, path), 'utf8')).toBe(render());
 });
 
-/** The relative targets of links and pictures in a page. */
-function linksOf(page: string): string[] {
-  const text = readFileSync(join(root, page), 'utf8');
-  const links = text.matchAll(/\]\((?!https?:)([^)#]+)(?:#[^)]*)?\)/g);
-  const pictures = text.matchAll(/<(?:img|source)[^>]* src(?:set)?="([^"]+)"/g);
-  return [...links, ...pictures].map((match) => match[1]!);
-}
+test('every relative link in every Markdown file has an existing target and anchor', () => {
+  const folders = ['benchmarks', 'deploy', 'docs', 'examples', 'packaging', 'simulator', 'src', 'test'];
+  const links = [...globSync('*.md', { cwd: root }), ...folders.flatMap(listMarkdownFiles)].flatMap(linksOf);
 
-test('every relative link in the documentation has an existing target', () => {
-  const pages = ['README.md', 'CONTRIBUTING.md', ...listMarkdownFiles('docs'), ...listMarkdownFiles('test')];
-  const broken = pages.flatMap((page) =>
-    linksOf(page)
-      .filter((target) => !existsSync(join(root, dirname(page), target)))
-      .map((target) => `${page} -> ${target}`),
-  );
+  expect(links.length).toBeGreaterThan(300);
+  expect(links.filter(isBroken)).toEqual([]);
+});
 
-  expect(broken).toEqual([]);
+test('every page and heading that the sources or the deployment files name exists', () => {
+  const patterns = [
+    '{src,simulator,benchmarks,packaging}/**/*.{ts,tsx}',
+    'python/src/**/*.py',
+    'deploy/**/*.*',
+    'Dockerfile',
+    'compose.yaml',
+  ];
+  const links = globSync(patterns, { cwd: root }).flatMap(pagesNamedIn);
+
+  expect(links.length).toBeGreaterThan(30);
+  expect(links.filter(isBroken)).toEqual([]);
+});
+
+test('headings get the same anchors as on GitHub', () => {
+  const page = ['# `up -- COMMAND`', '## TLS, logins and [ACLs](a.md)', '```sh', '# a comment', '```', '## A_B', '### A_B'].join('\n');
+
+  expect(anchorsIn(page)).toEqual(['up----command', 'tls-logins-and-acls', 'a_b', 'a_b-1']);
 });
 
 test('every link in the packaged documentation has a target in the package', async () => {
@@ -56,11 +66,8 @@ test('every link in the packaged documentation has a target in the package', asy
   const isPacked = (target: string) => packed.some((path) => path === target || path.startsWith(`${target}/`));
   const broken = packed
     .filter((path) => path.endsWith('.md'))
-    .flatMap((page) =>
-      linksOf(page)
-        .filter((target) => !isPacked(join(dirname(page), target).replace(/\/$/, '')))
-        .map((target) => `${page} -> ${target}`),
-    );
+    .flatMap(linksOf)
+    .filter(({ to }) => !isPacked(to.replace(/\/$/, '')));
 
   expect(packed).toContain('README.md');
   expect(broken).toEqual([]);
@@ -69,7 +76,7 @@ test('every link in the packaged documentation has a target in the package', asy
 /** Pages whose examples are all run by one test, each with the path of this test. */
 const testsOfPages: Readonly<Record<string, string>> = {
   'README.md': 'test/end-to-end/readme.slow.test.ts',
-  'docs/quickstart.md': 'test/end-to-end/readme.slow.test.ts',
+  'docs/reference/original-interface.md': 'test/end-to-end/readme.slow.test.ts',
   'docs/clients.md': 'test/compatibility/clients/snippets.test.ts',
 };
 

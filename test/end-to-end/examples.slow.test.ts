@@ -29,7 +29,7 @@ afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
 /** The code snippets in the user documentation. Each is a complete program or test file. */
 function snippets(kind: '' | ' vitest'): string[] {
-  const pages = ['README.md', 'docs/getting-started.md', 'docs/embedding.md', 'docs/migration.md']
+  const pages = ['README.md', 'docs/getting-started.md', 'docs/embedding.md']
     .map((page) => readFileSync(join(root, page), 'utf8'))
     .join('\n');
   return [...pages.matchAll(/```ts( vitest)?\n(.*?)```/gs)].filter(([, found = '']) => found === kind).map(([, , code]) => code!);
@@ -76,7 +76,7 @@ test('the example for Vitest and all documented tests pass, and tests that injec
   );
 
   const report = JSON.parse(readFileSync(outputFile, 'utf8')) as VitestReport;
-  expect(report).toMatchObject({ numPassedTests: 13, numTotalTests: 13, success: true });
+  expect(report).toMatchObject({ numPassedTests: 11, numTotalTests: 11, success: true });
   const faults = report.testResults.find(({ name }) => name.endsWith('faults.test.ts'))!.assertionResults;
   expect(faults.length).toBeGreaterThan(2);
   // Each of these tests takes less than a second on an idle machine.

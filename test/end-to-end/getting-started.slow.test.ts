@@ -1,32 +1,38 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { connect, Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
+import { type ISocketFactory, Kafka, logLevel } from 'kafkajs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { mainFile, Program } from '#cli/testing.ts';
+import { cacheDirectory } from '../compatibility/clients/installed.ts';
 import { applyExport, parseConsoleBlock } from '../support/console-block.ts';
 import { codeBlocksOf } from '../support/pages.ts';
 import { freePorts } from '../support/ports.ts';
-import { runSuccessfully } from '../support/processes.ts';
 import { temporaryDirectory } from './cluster.ts';
 
-const root = join(import.meta.dirname, '..', '..');
 /** The code blocks in docs/getting-started.md that no other test runs. */
 const blocks = codeBlocksOf('docs/getting-started.md')
-  .filter(({ note, language }) => note === undefined && ['console', 'js'].includes(language))
+  .filter(({ note, language }) => note === undefined && ['console', 'python'].includes(language))
   // After the first release, the page uses npx. Tests must run this checkout instead of the published package.
   .map(({ code }) => ({ code: code.replaceAll('npx kafka-lite-cluster', './kafka-lite-cluster') }));
 /** The first words of each code block that this file runs, in the order of the page. */
 const firstWords = {
   beside: '$ ./kafka-lite-cluster up --memory --',
   up: '$ ./kafka-lite-cluster up\n',
-  records: '$ export KAFKA_BOOTSTRAP_SERVERS',
-  tail: '$ kafka-lite-cluster tail',
-  kafkajs: "import { Kafka } from 'kafkajs'",
-  kcat: '$ kcat ',
+  topic: '$ ./kafka-lite-cluster topic create shop',
+  program: 'from confluent_kafka',
+  python: '$ .venv/bin/python',
   curl: "$ curl 'localhost:8080/v1/topics",
+  secure: '$ ./kafka-lite-cluster up --secure',
+  write: '$ export KAFKA_LITE_COMMAND_CONFIG',
+  keepLogin: '$ cp secure-data',
+  restore: '$ rm -r secure-data',
+  read: '$ ./kafka-lite-cluster consume payments',
   listen: '$ ./kafka-lite-cluster up --listen',
-  elsewhere: '$ curl 192.168.1.5',
+  elsewhere: '$ ./kafka-lite-cluster tail',
+  advertise: '$ ./kafka-lite-cluster up --advertise',
 };
 const findBlock = (name: keyof typeof firstWords): string => here(blocks.find(({ code }) => code.startsWith(firstWords[name]))!.code);
 
@@ -60,7 +66,8 @@ beforeAll(async () => {
   }
   variables['PATH'] = `${bin}:${process.env['PATH']}`;
   symlinkSync(join(bin, 'kafka-lite-cluster'), join(folder, 'kafka-lite-cluster'));
-  symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
+  // `npm run test:install` has created this environment, with confluent-kafka.
+  symlinkSync(join(cacheDirectory, 'python'), join(folder, '.venv'));
 });
 afterAll(async () => {
   up?.signal('SIGKILL');
@@ -70,26 +77,30 @@ afterAll(async () => {
 
 const runInTerminal = (command: string) => new Program('bash', ['-o', 'pipefail', '-c', command], { cwd: folder, env: variables });
 
-/** Runs each command of a documented code block and compares its output. */
+/** Runs each command of a documented code block and compares its output. `...` stands for the rest of an output. */
 async function runBlock(name: keyof typeof firstWords): Promise<void> {
-  for (const { command, prints, isInterrupted } of parseConsoleBlock(findBlock(name))) {
+  for (const { command, prints } of parseConsoleBlock(findBlock(name))) {
     if (applyExport(command, variables)) continue;
-    const program = runInTerminal(isInterrupted ? command : `{ ${command}; } 2>&1`);
-    if (isInterrupted) {
-      await program.until(prints);
-      program.signal('SIGINT');
-    }
-    expect(await program.ended, `${command}\n${program.output}${program.errors}`).toBe(isInterrupted ? 130 : 0);
+    const program = runInTerminal(`{ ${command}; } 2>&1`);
+    expect(await program.ended, `${command}\n${program.output}`).toBe(0);
     // Some responses of the HTTP API do not end with a newline.
-    expect({ command, prints: program.output.replace(/([^\n])$/, '$1\n') }).toEqual({ command, prints });
+    const output = program.output.replace(/([^\n])$/, '$1\n');
+    const shortened = prints.endsWith('...\n') ? `${output.slice(0, prints.lastIndexOf('...'))}...\n` : output;
+    expect({ command, prints: shortened }).toEqual({ command, prints });
   }
 }
 
 /** Starts the documented command in the first terminal, and waits until the cluster is ready. */
-async function startUp(name: 'up' | 'listen'): Promise<string> {
+async function startUp(name: 'up' | 'secure' | 'listen' | 'advertise'): Promise<string> {
   up = runInTerminal(`${parseConsoleBlock(findBlock(name))[0]!.command} --port=${firstPort}`);
   await up.until('Stop               Ctrl-C', { timeoutMs: 60_000 });
   return up.output.trimEnd();
+}
+
+/** Presses Ctrl-C in the first terminal. */
+async function stopUp(): Promise<void> {
+  up!.signal('SIGINT');
+  expect(await up!.ended, up!.errors).toBe(0);
 }
 
 test('this file runs every code block in docs/getting-started.md that no other test runs', () => {
@@ -108,26 +119,49 @@ test('the documented command starts a cluster and runs a test command next to it
   expect(program.output.replaceAll(/:\d+/g, '')).toBe(prints.replaceAll(/:\d+/g, ''));
 });
 
-test('the CLI and kafkajs write to and read from a local cluster', { timeout: 120_000 }, async () => {
+test('a Python client, curl and the CLI write to and read from three brokers', { timeout: 120_000 }, async () => {
+  writeFileSync(join(folder, 'shop.py'), findBlock('program'));
+
   expect(await startUp('up')).toBe(parseConsoleBlock(findBlock('up'))[0]!.prints.trimEnd());
-  await runBlock('records');
-  await runBlock('tail');
-  const env = { KAFKAJS_NO_PARTITIONER_WARNING: '1' };
-  await runSuccessfully(process.execPath, ['--input-type=module', '--eval', findBlock('kafkajs')], { cwd: folder, env });
+  await runBlock('topic');
+  await runBlock('python');
+  await runBlock('curl');
+  await stopUp();
 });
 
-test.runIf(spawnSync('kcat', ['-V']).status === 0)(
-  'kcat reads the records that the CLI and kafkajs have written (skipped without kcat)',
-  () => runBlock('kcat'),
-);
+test('a secure cluster that is restored from its backup has the record and the old login', { timeout: 180_000 }, async () => {
+  await startUp('secure');
+  await runBlock('write');
+  await runBlock('keepLogin');
+  await stopUp();
 
-test('curl creates topics, and writes and reads messages', () => runBlock('curl'));
+  await runBlock('restore');
+  await startUp('secure');
+
+  await runBlock('read');
+  await stopUp();
+  delete variables['KAFKA_LITE_COMMAND_CONFIG'];
+});
 
 test('after a restart with --listen, the cluster still has its records, and accepts connections from other machines', async () => {
-  up!.signal('SIGINT');
-  expect(await up!.ended, up!.errors).toBe(0);
-
   await startUp('listen');
 
   await runBlock('elsewhere');
+  await stopUp();
+});
+
+test('with --advertise, a container of Docker Desktop reaches every broker', { timeout: 120_000 }, async () => {
+  // In such a container, only host.docker.internal leads to this machine, where connections arrive on loopback.
+  const socketFactory: ISocketFactory = ({ host, port, onConnect }) =>
+    host === 'host.docker.internal' ? connect(port, '127.0.0.1', onConnect) : new Socket().destroy(new Error(`${host} is unreachable`));
+  const kafka = new Kafka({ brokers: [`host.docker.internal:${firstPort}`], socketFactory, logLevel: logLevel.NOTHING });
+  await startUp('advertise');
+  const producer = kafka.producer();
+  await producer.connect();
+
+  const written = await producer.send({ topic: 'shop', messages: [0, 1, 2].map((partition) => ({ partition, value: 'paid' })) });
+
+  expect(written).toHaveLength(3);
+  await producer.disconnect();
+  await stopUp();
 });

@@ -1,6 +1,6 @@
 /**
- * Runs the documented quickstart on three brokers and prints each request with its response: `npm run quickstart`. Exits with 0 if every
- * response is as documented.
+ * Uses the interface of docs/reference/original-interface.md on three brokers, and prints each request with its response:
+ * `npm run quickstart`. Exits with 0 if every response is as documented.
  */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';

@@ -1,34 +1,26 @@
-import { spawnSync } from 'node:child_process';
+/** Runs the examples of docs/reference/original-interface.md, and checks that the README has no example that nothing runs. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Program } from '#cli/testing.ts';
-import { mainFile } from '#cli/testing.ts';
 import { run, runSuccessfully } from '../support/processes.ts';
 import { expandNpmCommand } from '../support/shown-commands.ts';
 import { Cluster, runCommand } from './cluster.ts';
 
 const root = join(import.meta.dirname, '..', '..');
-const quickstartPage = readFileSync(join(root, 'docs/quickstart.md'), 'utf8');
-const pages = `${readFileSync(join(root, 'README.md'), 'utf8')}\n${quickstartPage}`;
+const interfacePage = readFileSync(join(root, 'docs/reference/original-interface.md'), 'utf8');
+const pages = `${readFileSync(join(root, 'README.md'), 'utf8')}\n${interfacePage}`;
 const blocks = [...pages.matchAll(/^```(\w+)[^\n]*\n(.*?)^```$/gms)].map(([, language, text]) => ({
   language: language!,
   lines: text!.trimEnd().split('\n'),
 }));
-/** The first words of each block in the README and the quickstart page, in order. */
+/** The first words of each block in both pages, in order. */
 const firstWords = {
   clone: 'npm ci ',
   embedded: "import { startCluster } from 'kafka-lite-cluster'",
-  http: 'curl localhost:8080/v1/topics -d \'{"name":"invoices"',
-  schemas: 'echo \'{"type":"record"',
   brokers: './kafka-lite-cluster broker --id=1',
-  quickstart: 'curl localhost:8080/v1/topics -d \'{"name":"test"',
-  original: 'curl localhost:8081/list-topics',
+  http: 'curl localhost:8080/create-topic',
   dialogue: '$ ./kafka-lite-cluster producer',
-  up: './kafka-lite-cluster up --',
-  kcat: 'kcat ',
-  kafkajs: "import { Kafka } from 'kafkajs'",
-  group: './kafka-lite-cluster consume test --group',
 };
 const findBlock = (name: keyof typeof firstWords): readonly string[] =>
   blocks.find(({ lines }) => lines[0]!.startsWith(firstWords[name]))!.lines;
@@ -43,7 +35,7 @@ const startProgram = (args: readonly string[]): Program => {
 /** The process of `npm run quickstart`. This command mostly waits for brokers, so it runs in parallel with the other tests. */
 let quickstart: ReturnType<typeof run>;
 beforeAll(async () => {
-  const [, script] = /^`(npm run quickstart)` runs all of this automatically/m.exec(quickstartPage)!;
+  const [, script] = /^`(npm run quickstart)` runs all of this automatically/m.exec(interfacePage)!;
   quickstart = run('bash', ['-c', expandNpmCommand(script!).replace(/^node/, `exec "${process.execPath}"`)], {
     cwd: root,
     timeoutMs: 120_000,
@@ -58,39 +50,25 @@ afterAll(async () => {
 }, 120_000);
 
 const here = (text: string) => text.replaceAll(/localhost:808([0-2])/g, (_, digit: string) => cluster.address(Number(digit) + 1));
-const bash = (command: string) => {
-  const own = `"${process.execPath}" "${mainFile}"`;
-  return runSuccessfully('bash', ['-c', here(command).replaceAll('./kafka-lite-cluster', own)], { cwd: root });
-};
+const bash = (command: string) => runSuccessfully('bash', ['-c', here(command)], { cwd: root });
 
-test('every code block of the README and the quickstart page is run by CI, by another test or by this file', () => {
+test('every code block of both pages is run by CI, by another test or by this file', () => {
   expect(blocks.map(({ lines }) => Object.values(firstWords).find((beginning) => lines[0]!.startsWith(beginning)) ?? lines[0])).toEqual(
     Object.values(firstWords),
   );
 });
 
-test('the quickstart page starts each broker with the addresses of the other two', () => {
+test('the page starts each broker with the addresses of the other two', () => {
   for (const [index, line] of findBlock('brokers').entries())
     expect(line).toMatch(
       new RegExp(`^\\./kafka-lite-cluster broker --id=${index + 1} --port=808${index} --peers=localhost:808\\d,localhost:808\\d `),
     );
 });
 
-test.each([
-  'quickstart',
-  'original',
-  'http',
-  'schemas',
-] as const)('each curl command in the documented "%s" example prints the response shown below it', async (name) => {
-  const lines = findBlock(name);
+test('each documented curl command prints the response shown below it', async () => {
+  const lines = findBlock('http');
   for (let i = 0; i < lines.length; i += 2) {
-    const shown = here(lines[i + 1]!.slice('# '.length));
-    // `...` stands for text that differs each time.
-    const pattern = shown
-      .split('...')
-      .map((text) => text.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&'))
-      .join('.+');
-    expect(await bash(lines[i]!), lines[i]).toMatch(new RegExp(`^${pattern}\\n?$`));
+    expect((await bash(lines[i]!)).trimEnd(), lines[i]).toBe(here(lines[i + 1]!.slice('# '.length)));
   }
 });
 
@@ -113,45 +91,6 @@ test('the interactive producer and consumer print the documented dialogue', { ti
 
     expect(client.output, command).toBe(conversation.replaceAll(typed, '$1'));
   }
-});
-
-test('the documented `up -- CMD` example runs a command next to a cluster', { timeout: 30_000 }, async () => {
-  const printed = await bash(findBlock('up').join('\n'));
-
-  expect(printed).toMatch(/^my tests would connect to localhost:\d+,localhost:\d+,localhost:\d+\n$/);
-});
-
-test.runIf(spawnSync('kcat', ['-V']).status === 0)(
-  'the documented kcat example writes the lines of a file and reads them back',
-  { timeout: 30_000 },
-  async () => {
-    const printed = await bash(findBlock('kcat').join('\n'));
-
-    expect(printed).toContain('**A real Kafka cluster, one npm command away.**');
-  },
-);
-
-test('the documented kafkajs program writes a record', async () => {
-  const program = here(findBlock('kafkajs').join('\n'));
-
-  await runSuccessfully(process.execPath, ['--input-type=module', '--eval', program], {
-    cwd: root,
-    env: { NODE_ENV: 'test', KAFKAJS_NO_PARTITIONER_WARNING: '1' },
-  });
-});
-
-test('a consumer group reads a topic, and group describe shows it', { timeout: 60_000 }, async () => {
-  const [consume, describe] = findBlock('group').map((line) => here(line).split(' ').slice(1)) as [string[], string[]];
-  const member = startProgram(consume);
-  await member.until('Hello\n');
-  member.signal('SIGINT');
-  expect(await member.ended).toBe(130);
-
-  const program = startProgram(describe);
-
-  expect(await program.ended, program.errors).toBe(0);
-  expect(program.output).toContain('readers');
-  expect(program.output).toContain('test');
 });
 
 test('npm run quickstart succeeds', { timeout: 120_000 }, async () => {

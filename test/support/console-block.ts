@@ -2,8 +2,6 @@
 export interface DocumentedCommand {
   readonly command: string;
   readonly prints: string;
-  /** Whether the command runs until Ctrl-C, which the page shows as ^C. */
-  readonly isInterrupted: boolean;
 }
 
 /** Parses a `console` block: each line that starts with `$ ` is a command, and the lines after it are its output. */
@@ -13,9 +11,7 @@ export function parseConsoleBlock(code: string): DocumentedCommand[] {
     .slice(1)
     .map((part) => {
       const [command, ...lines] = part.trimEnd().split('\n');
-      const isInterrupted = lines.at(-1) === '^C';
-      if (isInterrupted) lines.pop();
-      return { command: command!, prints: lines.map((line) => `${line}\n`).join(''), isInterrupted };
+      return { command: command!, prints: lines.map((line) => `${line}\n`).join('') };
     });
 }
 

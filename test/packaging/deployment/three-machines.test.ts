@@ -13,6 +13,41 @@ const root = join(import.meta.dirname, '..', '..', '..');
 const ids = [1, 2, 3];
 const machine = (id: number) => `machine-${id}`;
 
+/** The commands of an operator who checks the cluster, with their output. */
+const healthCheck = `$ export KAFKA_BOOTSTRAP_SERVERS=10.0.0.1:9092,10.0.0.2:9092,10.0.0.3:9092
+$ kafka-lite-cluster doctor
+ok    kafka-lite-cluster: 0.1.0
+ok    Node: v24.21.0
+ok    Broker 1: reachable at 10.0.0.1:9092
+ok    Broker 2: reachable at 10.0.0.2:9092
+ok    Broker 3: reachable at 10.0.0.3:9092
+ok    Controller: broker 1
+ok    Quorum: 3 voters tolerate 1 failure
+ok    Clocks: within 5 s of this machine's
+ok    Disk of broker 1: /var/lib/kafka-lite-cluster (80 of 271 GB free)
+ok    Disk of broker 2: /var/lib/kafka-lite-cluster (80 of 271 GB free)
+ok    Disk of broker 3: /var/lib/kafka-lite-cluster (80 of 271 GB free)
+ok    Partitions: 0, all with a leader and all replicas in sync
+$ kafka-lite-cluster quorum describe
+Leader 1 in epoch 1; 3 voters, 0 observers; committed up to offset 18
+  NODE  ROLE    LOG END  LAG  CAUGHT UP   DIRECTORY
+  1     leader  18       0    now         DFfrGlwqS4K1n_DFbVKD4Q
+  2     voter   18       0    173 ms ago  wlb8vaZ5RbCZDpr3E1fzIA
+  3     voter   18       0    171 ms ago  Ke_qhK-9RL2zh0FYnYolkw
+$ curl -s 10.0.0.1:9092/readyz
+{"status":"ready","broker":1,"clusterId":"7HA0x6Q2LppM43esBLiwQw","trouble":null,"brokersOutOfService":[],"partitionsWithoutLeader":0,"partitionsBelowMinIsr":0,"partitionsUnderReplicated":0,"votes":true,"partitionsNotInSync":0,"warnings":[]}
+`;
+
+/** The commands that save a topic to a file and load it into another topic, with their output. */
+const saveAndLoad = `$ kafka-lite-cluster consume orders -e -o ndjson --no-decode | gzip > orders.ndjson.gz
+$ kafka-lite-cluster topic create restored --partitions=3
+Created restored with 3 partitions and 3 replicas each.
+$ gunzip < orders.ndjson.gz | kafka-lite-cluster produce restored -i ndjson --keep-partitions
+Wrote 2 records to restored.
+`;
+
+const waitUntilCaughtUp = (id: number) => `until curl -s 10.0.0.${id}:9092/readyz/caught-up -f -o /dev/null; do sleep 1; done`;
+
 describe.runIf(canMakeNamespaces)('a cluster on three simulated machines', { timeout: 240_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'kafka-lite-machines-'));
   const brokers = new Map<number, Program>();
@@ -22,8 +57,6 @@ describe.runIf(canMakeNamespaces)('a cluster on three simulated machines', { tim
   const blocksFor = (page: string) =>
     codeBlocksOf(page).filter(({ note }) => note === 'run by test/packaging/deployment/three-machines.test.ts');
   const [deployment, ...othersOfDeployment] = blocksFor('docs/operating/deployment.md');
-  const [start, ...shown] = blocksFor('docs/getting-started.md').map(({ code }) => parseConsoleBlock(code));
-  const block = (beginning: string) => shown.find(([first]) => first!.command.startsWith(beginning))!;
 
   beforeAll(async () => {
     const bin = join(folder, 'bin');
@@ -52,9 +85,9 @@ describe.runIf(canMakeNamespaces)('a cluster on three simulated machines', { tim
   /** Runs a command on the simulated machine `desk`, which has no broker. */
   const type = (command: string) => network!.run('desk', 'bash', ['-o', 'pipefail', '-c', `cd '${folder}'; ${command}`], variables);
 
-  /** Runs each command of a documented block and compares the output. @param normalize removes the parts that differ between runs */
-  async function runBlock(beginning: string, normalize = (text: string) => text): Promise<void> {
-    for (const { command, prints } of block(beginning)) {
+  /** Runs each command of a transcript and compares the output. @param normalize removes the parts that differ between runs */
+  async function runBlock(transcript: string, normalize = (text: string) => text): Promise<void> {
+    for (const { command, prints } of parseConsoleBlock(transcript)) {
       if (applyExport(command, variables)) continue;
       const { code, stdout } = await type(`{ ${command}; } 2>&1`);
       expect({ command, code, prints: normalize(stdout.replace(/([^\n])$/, '$1\n')) }).toEqual({
@@ -68,32 +101,20 @@ describe.runIf(canMakeNamespaces)('a cluster on three simulated machines', { tim
   const withoutIds = (text: string) => text.replaceAll(/(?<![\w-])[\w-]{22}(?![\w-])/g, 'ID');
   const isWhole = async (id: number) => (await type(`curl -s 10.0.0.${id}:9092/readyz`)).stdout.includes('"partitionsUnderReplicated":0');
 
-  /** The first words of the documented code blocks that the tests in this file run. */
-  const documentedBlocks = {
-    look: 'export KAFKA_BOOTSTRAP_SERVERS',
-    wait: 'until curl -s 10.0.0.1',
-    backUp: 'kafka-lite-cluster consume',
-    votesAgain: 'until curl -s 10.0.0.3',
-  };
-
-  test('deployment.md and getting-started.md show the same start command, and this file runs every code block marked for it', () => {
-    expect(start!.map(({ command }) => `${command}\n`)).toEqual([deployment!.code]);
+  test('this file runs every code block of deployment.md that is marked for it', () => {
     expect(othersOfDeployment).toEqual([]);
-    expect(
-      shown.map(([first]) => Object.values(documentedBlocks).find((beginning) => first!.command.startsWith(beginning)) ?? first!.command),
-    ).toEqual(Object.values(documentedBlocks));
   });
 
   test('all three brokers become ready, and accept connections from other machines', async () => {
     for (const [id, program] of brokers) {
-      await program.until(start![0]!.prints.replace('1', String(id)), { timeoutMs: 60_000 });
+      await program.until(`Broker ${id} running on :9092\n`, { timeoutMs: 60_000 });
     }
     await until(async () => (await Promise.all(ids.map(isWhole))).every((it) => it), { forMs: 60_000 });
     expect((await type('curl -s -o /dev/null -w %{http_code} 10.0.0.2:9092/healthz')).stdout).toBe('200');
   });
 
   test('doctor, quorum describe and /readyz report a healthy cluster', async () => {
-    await runBlock(documentedBlocks.look, (text) =>
+    await runBlock(healthCheck, (text) =>
       withoutIds(text)
         .replaceAll(/(Node|kafka-lite-cluster|Disk of broker \d): .*/g, '$1')
         .replaceAll(/(Controller: broker|Leader|epoch|offset) \d+/g, '$1')
@@ -110,7 +131,6 @@ describe.runIf(canMakeNamespaces)('a cluster on three simulated machines', { tim
       'steady',
     ]);
     await writer.until('started');
-    const wait = block(documentedBlocks.wait)[0]!.command;
 
     for (const id of ids) {
       const stopped = performance.now();
@@ -118,7 +138,7 @@ describe.runIf(canMakeNamespaces)('a cluster on three simulated machines', { tim
       expect(await brokers.get(id)!.ended).toBe(0);
       expect(performance.now() - stopped).toBeLessThan(30_000);
       startBroker(id);
-      expect((await type(wait.replace('10.0.0.1', `10.0.0.${id}`))).code).toBe(0);
+      expect((await type(waitUntilCaughtUp(id))).code).toBe(0);
     }
     writer.endInput();
 
@@ -128,11 +148,11 @@ describe.runIf(canMakeNamespaces)('a cluster on three simulated machines', { tim
     expect(acknowledged).toBeGreaterThan(100);
   });
 
-  test('the documented commands save a topic to a file and restore it to another topic', async () => {
+  test('consume and produce save a topic to a file and restore it to another topic', async () => {
     await type('kafka-lite-cluster topic create orders --partitions=3');
     await type("printf 'order-1:placed\\norder-1:paid\\n' | kafka-lite-cluster produce orders -K :");
 
-    await runBlock(documentedBlocks.backUp);
+    await runBlock(saveAndLoad);
 
     const { stdout } = await type("kafka-lite-cluster consume restored -e -f '%p %k %v\\n'");
     expect(stdout).toBe('1 order-1 placed\n1 order-1 paid\n');
@@ -145,7 +165,7 @@ describe.runIf(canMakeNamespaces)('a cluster on three simulated machines', { tim
     startBroker(3);
     await until(() => isWhole(3), { forMs: 60_000, details: () => brokers.get(3)!.errors.slice(-2_000) });
 
-    await runBlock(documentedBlocks.votesAgain);
+    expect((await type(waitUntilCaughtUp(3))).code).toBe(0);
 
     const { stdout } = await type('kafka-lite-cluster doctor');
     expect(stdout).toContain('Quorum: 3 voters tolerate 1 failure');
