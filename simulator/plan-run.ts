@@ -6,6 +6,7 @@ import { RunningCheckers } from './checkers/running-checkers.ts';
 import { ClusterAdmin } from './clients/operator.ts';
 import { SimulatedClient } from './clients/simulated-client.ts';
 import { corruptingFaultKinds, hasOlderHints } from './faults/fault.ts';
+import { injectFault } from './faults/fault-injectors.ts';
 import { FaultScheduler } from './faults/nemesis.ts';
 import type { Plan } from './plan/plan.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
@@ -89,7 +90,7 @@ export class PlanRun {
     for (const [index, { startMs }] of this.#plan.topology.brokers.entries())
       if (startMs !== null) this.#faultScheduler.restartHost(this.#cluster.names[index]!, startMs);
     this.#startWorkloads();
-    this.#faultScheduler.start();
+    this.#faultScheduler.start(injectFault);
     await this.#run({ forMs: this.#plan.faultMs });
     this.#faultScheduler.endAllFaults();
     this.workload.faultsEnded();

@@ -1,6 +1,6 @@
 import { Violation } from '../violation.ts';
 import type { HistoryClock } from './history-clock.ts';
-import type { Transaction } from './transaction-history.ts';
+import type { Transaction } from './transaction.ts';
 
 /**
  * A commit of a group's offset for one partition, or a deletion of this offset. Each commit stores its id in the metadata field of the

@@ -1,6 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { ProducerIncarnation } from './producer-incarnations.ts';
-import { type Transaction, TransactionHistory } from './transaction-history.ts';
+import type { Transaction } from './transaction.ts';
+import { TransactionHistory } from './transaction-history.ts';
 
 const partitionKey = 'topic/0';
 let history: TransactionHistory;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { FetchedBatch } from '../clients/batch-fetching.ts';
-import type { Transaction } from './transaction-history.ts';
+import type { Transaction } from './transaction.ts';
 import { checkTransactionLog } from './transaction-log.ts';
 
 const transactions = new Map<string, Transaction>();

@@ -1,7 +1,7 @@
 import type { FetchedBatch } from '../clients/batch-fetching.ts';
 import { Violation } from '../violation.ts';
 import type { OffsetAndValue } from './record-history.ts';
-import type { Transaction } from './transaction-history.ts';
+import type { Transaction } from './transaction.ts';
 
 interface ProducerState {
   epoch: number;

@@ -1,19 +1,12 @@
 import { bucketFaultInjectors } from './bucket-faults.ts';
-import type { FaultKind, FaultOf } from './fault.ts';
+import type { Fault, FaultKind, FaultOf } from './fault.ts';
 import { cutBothWays, cutOneWay, isolateHost } from './links.ts';
 import { nameFaultInjectors } from './name-faults.ts';
-import type { FaultScheduler } from './nemesis.ts';
+import { type FaultScheduler, normalNetworkConditions } from './nemesis.ts';
 import { operatorFaultInjectors } from './operator-faults.ts';
 import { cutAllPower } from './power.ts';
 import { triggeredFaultInjectors } from './triggered-faults.ts';
 
-export const normalNetworkConditions = {
-  minDelayMs: 0.1,
-  meanExtraDelayMs: 0.2,
-  lossProbability: 0,
-  splitProbability: 0.05,
-  resetProbability: 0,
-};
 /**
  * Maximum time that a broker may need to detect a disk failure. Some failures are only detected at the next retention check or during a
  * restart.
@@ -23,8 +16,12 @@ const stallMs = 10_000;
 
 type FaultInjectors = { readonly [K in FaultKind]: (fault: FaultOf<K>, scheduler: FaultScheduler) => void };
 
+export function injectFault(fault: Fault, scheduler: FaultScheduler): void {
+  (faultInjectors[fault.kind] as (fault: Fault, scheduler: FaultScheduler) => void)(fault, scheduler);
+}
+
 /** Starts each kind of fault, and ends it after its duration. */
-export const faultInjectors: FaultInjectors = {
+const faultInjectors: FaultInjectors = {
   kill({ broker, downMs }, scheduler) {
     const name = scheduler.resolveTarget(broker);
     if (scheduler.cluster.isUp(name)) scheduler.cluster.kill(name);

@@ -6,7 +6,6 @@ import type { Timeline } from '../timeline.ts';
 import type { RestorableClients } from '../workloads/running-workload.ts';
 import { RequestCapture } from './captured-requests.ts';
 import { type Fault, type FaultKind, type FaultTarget, triggeredFaultKinds } from './fault.ts';
-import { faultInjectors, normalNetworkConditions } from './fault-injectors.ts';
 import { OverlappingFaults } from './overlapping-faults.ts';
 import { FollowerFetchRecorder } from './recorded-fetches.ts';
 import { RequestRecorder, resendRequest } from './recorded-requests.ts';
@@ -22,6 +21,13 @@ export interface FaultSchedulerOptions {
   readonly objectServer: SimulatedObjectServer | undefined;
 }
 
+export const normalNetworkConditions = {
+  minDelayMs: 0.1,
+  meanExtraDelayMs: 0.2,
+  lossProbability: 0,
+  splitProbability: 0.05,
+  resetProbability: 0,
+};
 const pollMs = 10;
 const faultKindsThatNeedCapture: readonly FaultKind[] = ['replay', ...triggeredFaultKinds];
 
@@ -63,11 +69,9 @@ export class FaultScheduler {
     this.cluster.onBrokerFailed = (name, error) => this.#restartAfterDiskFailure(name, error);
   }
 
-  start(): void {
+  start(inject: (fault: Fault, scheduler: FaultScheduler) => void): void {
     for (const fault of this.#faults) {
-      this.runLater(fault.atMs, () => {
-        (faultInjectors[fault.kind] as (fault: Fault, scheduler: FaultScheduler) => void)(fault, this);
-      });
+      this.runLater(fault.atMs, () => inject(fault, this));
     }
   }
 
