@@ -18,6 +18,8 @@ const shownRows = [
   ...rowsWithFsync,
 ];
 
+const clearFactor = 1.2;
+
 /** The results of a comparison for us, in the order of the table. */
 const outcomes = ['win', 'tie', 'loss'] as const;
 type Outcome = (typeof outcomes)[number];
@@ -47,17 +49,17 @@ function summaryRow({ label, name, metric, against }: Row, { cases }: Results): 
   const [ours, kafka] = (['ours', against ?? 'kafka'] as const).map((subject) =>
     formatNumber(medianOf(valuesOf(cases[name], subject, metric))),
   );
-  const note = cases[name]?.kafkaWarmup?.isCapped ? ', still warming up' : '';
+  const note = against === undefined && cases[name]?.kafkaWarmup?.isCapped ? ', still warming up' : '';
   const outcome = outcomeOf(ratios, metric);
   return [{ outcome, text: `| ${label} | ${verdictOf(outcome, metric)} | ${ours}${units[metric]} | ${kafka}${units[metric]}${note} |` }];
 }
 
-/** A program wins only if it wins every round. */
+/** A program wins if it wins every round, or if the median ratio is far from 1. */
 function outcomeOf(ratios: readonly number[], metric: Row['metric']): Outcome {
   const isHigherBetter = metric === 'rate' || metric === 'mbPerSecond';
-  const wins = ratios.filter((ratio) => (isHigherBetter ? ratio > 1 : ratio < 1)).length;
-  if (wins === ratios.length) return 'win';
-  return wins === 0 ? 'loss' : 'tie';
+  const gains = ratios.map((ratio) => (isHigherBetter ? ratio : 1 / ratio));
+  if (Math.min(...gains) > 1 || medianOf(gains) > clearFactor) return 'win';
+  return Math.max(...gains) < 1 || medianOf(gains) < 1 / clearFactor ? 'loss' : 'tie';
 }
 
 function verdictOf(outcome: Outcome, metric: Row['metric']): string {
