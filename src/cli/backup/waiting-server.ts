@@ -1,9 +1,9 @@
 import { ListenerCertificates } from '#broker';
 import { EffectiveConfigs } from '#metadata';
 import { type Connection, ignoreError, type Listener, NetworkError, type Platform } from '#platform';
-import { explainHostError } from '../broker/listen-error.ts';
 import { CliError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
+import { explainHostError } from '../listen-error.ts';
 
 const tlsHandshakeByte = 0x16;
 const connectionTimeoutMs = 5000;

@@ -4,6 +4,7 @@ import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { HostEnvironment } from '../host-environment.ts';
 import { quoteForShell } from '../quote-for-shell.ts';
+import { requireSameSecurity, type StartSecurity, securityVariables as variables } from '../same-security.ts';
 import type { BrokerSettings } from './options.ts';
 
 /**
@@ -14,9 +15,6 @@ export interface SecurityFlags {
   readonly secure?: boolean;
   readonly insecure?: boolean;
 }
-
-/** The environment variables that replace the security flags in containers. */
-const variables = { secure: 'KAFKA_LITE_SECURE', insecure: 'KAFKA_LITE_INSECURE' } as const;
 
 /** Merges the security flags with their environment variables. A flag overrides both variables. @throws UsageError */
 export function readSecurityFlags(flags: SecurityFlags, environment: HostEnvironment['environment']): Required<SecurityFlags> {
@@ -51,27 +49,9 @@ export function requireSecurityChoice(settings: ListenerSettings, { insecure = f
   );
 }
 
-/** Whether the brokers that a command starts check their clients, and whether the user has chosen that they do not. */
-export interface StartSecurity {
-  readonly isSecure: boolean;
-  readonly insecure: boolean;
-}
-
 /** Whether clients need TLS, a login or ACLs. A restore point stores the same fact. */
 export function isSecureBroker(settings: ListenerSettings): boolean {
   return hasSecureListener(settings) || Boolean(settings.properties?.get('authorizer.class.name'));
-}
-
-/** Keeps the data of a secure cluster from being served without logins by accident. @throws CliError */
-export function requireSameSecurity(source: string, { isSecure, insecure }: StartSecurity): void {
-  if (isSecure || insecure) return;
-  throw new CliError(
-    `${source} is from a secure cluster, but everybody could read it here. Add --secure, or your own security settings.`,
-    exitCodes.usage,
-    {
-      help: `To serve it without logins, add --insecure. In a container, set ${variables.secure}=true or ${variables.insecure}=true.`,
-    },
-  );
 }
 
 /** Calls {@link requireSameSecurity} if a restore has written one of these data directories. */

@@ -1,6 +1,6 @@
 import { findListenError, loopbackHosts, nodePlatform, type Platform } from '#platform';
-import { explainHostError } from '../broker/listen-error.ts';
 import { CliError } from '../cli-error.ts';
+import { explainHostError } from '../listen-error.ts';
 import type { UpFlags } from './up-options.ts';
 
 const maxAttempts = 50;

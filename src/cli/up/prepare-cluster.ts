@@ -4,7 +4,6 @@ import { explainUnfinishedRestore } from '#storage/format/restore-marker.ts';
 import { checkRestoreIfEmpty, needsRestore, restoreIfEmpty } from '../backup/restore-if-empty.ts';
 import { warnIfUnknown } from '../broker/advertised-host.ts';
 import { checkBucket, checkBucketFlags, openBrokerBucket } from '../broker/bucket.ts';
-import { explainHostError, portDenied } from '../broker/listen-error.ts';
 import { loadInit } from '../broker/load-init.ts';
 import {
   isSecureBroker,
@@ -18,6 +17,7 @@ import { CliError } from '../cli-error.ts';
 import { defaultDataDirectory, idsWithData } from '../data-directories.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { hostEnvironment } from '../host-environment.ts';
+import { explainHostError, portDenied } from '../listen-error.ts';
 import { printNotice } from '../print.ts';
 import { checkMajority } from './check-majority.ts';
 import { choosePort } from './free-ports.ts';

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { notify } from './toasts.tsx';
 
 /** Copies text to the clipboard. Browsers offer no clipboard to pages on plain HTTP, except on localhost, so there is a fallback. */
-export async function copyText(text: string): Promise<void> {
+async function copyText(text: string): Promise<void> {
   if (navigator.clipboard !== undefined) {
     await navigator.clipboard.writeText(text);
     return;

@@ -1,5 +1,5 @@
 import { loopbackHosts, type NetworkError } from '#platform';
-import { CliError } from '../cli-error.ts';
+import { CliError } from './cli-error.ts';
 
 /** Error codes for a port that cannot be used. All other codes mean that the host cannot be used. */
 const portErrors: ReadonlySet<string> = new Set(['EADDRINUSE', 'EACCES']);
