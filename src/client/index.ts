@@ -66,7 +66,7 @@ export { inspectTransaction } from './groups/blocked-groups.ts';
 export { deleteGroup } from './groups/delete-group.ts';
 export { type DescribedGroup, describeGroup } from './groups/describe-groups.ts';
 export { type Lag, lagOf, UnreadRecordCache } from './groups/lag.ts';
-export { countGroupMembers, listAllGroups, listGroupStates, listReachableGroups } from './groups/list-groups.ts';
+export { countGroupMembers, listAllGroups, listGroupStates } from './groups/list-groups.ts';
 export { stripLeadingSlash } from './groups/non-empty-group.ts';
 export { committedOffsets, deleteOffsets, type OffsetToCommit } from './groups/offsets.ts';
 export {
