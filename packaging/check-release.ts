@@ -1,18 +1,35 @@
-/** `npm run release:check -- TAG`: fails unless this checkout can be released as TAG. Prints the release notes from CHANGELOG.md. */
+/**
+ * `npm run release:check -- TAG`: fails unless this checkout can be released as TAG. Prints the release notes from CHANGELOG.md.
+ * Without a tag, it checks the version in package.json, and accepts a changelog that has no date yet.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+/** The texts that name the version. */
+export interface ReleaseFiles {
+  /** From package.json. */
+  readonly version: string;
+  readonly changelog: string;
+  /** Chart.yaml of the Helm chart. */
+  readonly chart: string;
+}
+
 /**
- * Checks that a tag, package.json and the changelog describe the same release.
+ * Checks that a tag, package.json, the Helm chart and the changelog describe the same release.
+ * @param tag undefined before the day of the release
  * @returns the newest section of the changelog, without its heading
  * @throws Error that says what to change
  */
-export function releaseNotes(tag: string, version: string, changelog: string): string {
-  // npm and PyPI spell pre-releases differently, and both would become the "latest" image.
-  if (!/^v\d+\.\d+\.\d+$/.test(tag)) throw new Error(`The tag "${tag}" must have the form v1.2.3.`);
-  if (tag !== `v${version}`) throw new Error(`The tag is ${tag}, but package.json has version ${version}. Change one of them.`);
+export function releaseNotes(tag: string | undefined, { version, changelog, chart }: ReleaseFiles): string {
+  if (tag !== undefined && tag !== `v${version}`)
+    throw new Error(`The tag is ${tag}, but package.json has version ${version}. Change one of them.`);
+  // Refuse pre-releases, because npm and PyPI spell them differently, and they would become the "latest" image.
+  if (!/^\d+\.\d+\.\d+$/.test(version)) throw new Error(`The version "${version}" must have the form 1.2.3.`);
+  const missing = [`version: ${version}`, `appVersion: ${version}`].find((line) => !chart.split(/\r?\n/).includes(line));
+  if (missing !== undefined) throw new Error(`Chart.yaml names another version than package.json. Set "${missing}" there.`);
   const [heading = '', ...lines] = (changelog.split(/^## /m)[1] ?? '').split('\n');
-  if (/^(\S+) \(\d{4}-\d\d-\d\d\)$/.exec(heading)?.[1] !== version)
+  const mayLackDate = tag === undefined && heading === `${version} (unreleased)`;
+  if (!mayLackDate && /^(\S+) \(\d{4}-\d\d-\d\d\)$/.exec(heading)?.[1] !== version)
     throw new Error(`CHANGELOG.md starts with "${heading}". Change it to "${version} (YYYY-MM-DD)", with the date of the release.`);
   const notes = lines.join('\n').trim();
   if (notes === '') throw new Error(`CHANGELOG.md says nothing about ${version}. Describe the changes.`);
@@ -23,7 +40,9 @@ if (process.argv[1] === import.meta.filename) {
   const read = (path: string) => readFileSync(join(import.meta.dirname, '..', path), 'utf8');
   const { version } = JSON.parse(read('package.json')) as { version: string };
   try {
-    console.log(releaseNotes(process.argv[2] ?? '', version, read('CHANGELOG.md')));
+    const tag = process.argv[2];
+    console.log(releaseNotes(tag, { version, changelog: read('CHANGELOG.md'), chart: read('deploy/kubernetes/Chart.yaml') }));
+    if (tag === undefined) console.error(`\nThe files agree on version ${version}. CONTRIBUTING.md lists the steps to release it.`);
   } catch (error) {
     console.error((error as Error).message);
     process.exitCode = 1;

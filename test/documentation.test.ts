@@ -138,7 +138,7 @@ const scriptsNotRun: Readonly<Record<string, string>> = {
   'benchmark console': 'it takes minutes; test/end-to-end/console uses the same pages and searches',
   docs: 'it writes the pages in docs/reference, which the first test in this file checks',
   executable: 'test/packaging/package/executable.test.ts calls it',
-  'release:check': 'it fails until the changelog has a date; test/release.test.ts tests its program',
+  'release:check': 'test/release.test.ts runs its program',
   'test:portable': 'it repeats unit tests of npm test, and the scenarios of the campaign windows',
   format: 'it does the same as lint, and changes files',
   wheel: 'test/packaging/python/environment.ts calls it',

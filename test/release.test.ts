@@ -7,19 +7,34 @@ import { invalidNpmCommands, npmScriptsIn } from './support/shown-commands.ts';
 
 const root = join(import.meta.dirname, '..');
 const changelog = '# Changelog\n\n## 1.1.0 (2027-02-01)\n\n- New.\n\n## 1.0.0 (2027-01-01)\n\n- Old.\n';
+const files = { version: '1.1.0', changelog, chart: 'version: 1.1.0\nappVersion: 1.1.0\n' };
+const undated = changelog.replace('2027-02-01', 'unreleased');
 
 test('the release notes are the newest section of the changelog', () => {
-  expect(releaseNotes('v1.1.0', '1.1.0', changelog)).toBe('- New.');
+  expect(releaseNotes('v1.1.0', files)).toBe('- New.');
+});
+
+test('without a tag, the changelog needs no date, but the right version', () => {
+  expect(releaseNotes(undefined, { ...files, changelog: undated })).toBe('- New.');
+  expect(() => releaseNotes(undefined, { ...files, changelog: undated.replace('1.1.0', '1.2.0') })).toThrow('starts with "1.2.0');
 });
 
 test.each([
-  { tag: 'v1.1.0-rc.1', version: '1.1.0-rc.1', text: changelog, error: 'must have the form v1.2.3' },
-  { tag: 'v1.1.0', version: '1.0.0', text: changelog, error: 'package.json has version 1.0.0' },
-  { tag: 'v1.0.0', version: '1.0.0', text: changelog, error: 'starts with "1.1.0 (2027-02-01)"' },
-  { tag: 'v1.1.0', version: '1.1.0', text: changelog.replace('2027-02-01', 'unreleased'), error: 'with the date of the release' },
-  { tag: 'v1.1.0', version: '1.1.0', text: changelog.replace('- New.', ''), error: 'says nothing about 1.1.0' },
-])('the release of $tag is refused: $error', ({ tag, version, text, error }) => {
-  expect(() => releaseNotes(tag, version, text)).toThrow(error);
+  { tag: 'v1.1.0-rc.1', change: { version: '1.1.0-rc.1' }, error: 'must have the form 1.2.3' },
+  { tag: 'v1.1.0', change: { version: '1.0.0' }, error: 'package.json has version 1.0.0' },
+  { tag: '', change: {}, error: 'package.json has version 1.1.0' },
+  { tag: 'v1.1.0', change: { chart: 'version: 1.1.0\nappVersion: 1.0.0\n' }, error: 'Set "appVersion: 1.1.0"' },
+  { tag: 'v1.1.0', change: { changelog: changelog.replace('1.1.0', '1.2.0') }, error: 'starts with "1.2.0 (2027-02-01)"' },
+  { tag: 'v1.1.0', change: { changelog: undated }, error: 'with the date of the release' },
+  { tag: 'v1.1.0', change: { changelog: changelog.replace('- New.', '') }, error: 'says nothing about 1.1.0' },
+])('the release of $tag is refused: $error', ({ tag, change, error }) => {
+  expect(() => releaseNotes(tag, { ...files, ...change })).toThrow(error);
+});
+
+test('this checkout passes release:check without a tag', async () => {
+  const ended = await run(process.execPath, ['packaging/check-release.ts'], { cwd: root });
+
+  expect(ended).toMatchObject({ code: 0, stderr: expect.stringContaining('The files agree') });
 });
 
 test('the script of release:check fails for the tag of another version, and prints no notes', async () => {
