@@ -30,7 +30,7 @@ export function updateSummary(readme: string, results: Results): string {
   const { versions, machine, isSmokeTest } = results;
   const table = shownRows.flatMap((row) => summaryRow(row, results));
   const lines = [
-    `Measured against Apache Kafka ${versions.kafka} on the same ${machine.cores} cores, with one broker and default settings unless a row says otherwise. By default, we fsync before we acknowledge, and Apache Kafka does not.`,
+    `Measured against Apache Kafka ${versions.kafka} on the same ${machine.cores} cores, with one broker and default settings unless a row says otherwise. With \`acks=all\`, we fsync before we acknowledge, and Apache Kafka does not. A small request has 100 bytes of records, and a large one 45 kB.`,
     ...(isSmokeTest ? ['**These numbers come from a smoke test, and are not reliable.**'] : []),
     '',
     '| | kafka-lite-cluster is | kafka-lite-cluster | Apache Kafka |',

@@ -118,7 +118,7 @@ export class Tenure {
     if (isCurrent && known.displacedBy === undefined) await source.saveOwnership?.({ ...known, displacedBy: owner });
     throw new BucketError(
       `the bucket belongs to ${owner}, which wrote to it at ${new Date(head.writtenAtMs).toISOString()}. Use an empty prefix in --bucket. ` +
-        'If that cluster is gone and you need its data, stop this one, and run the command restore. ' +
+        'If that cluster is gone and you need its data, stop this one, and run the command restore with an empty data directory. ' +
         `To continue without its data, run \`kafka-lite-cluster config set broker default bucket.take.over=${takeOverToken(head)}\``,
     );
   }

@@ -81,9 +81,9 @@ export async function restoreWithProgress(options: RestoreOptions): Promise<Rest
 /** Says when the restored cluster continues the backup. */
 export function explainTakeOver(head: EntryHead): string {
   const when = head.isReleased
-    ? 'at once, because the original has stopped'
-    : `once the original has been silent for ${formatDuration(takeOverDelayMs(head) / 1000)}`;
-  return `With the same --bucket, this cluster takes over the backup ${when}. The original then accepts no more records. A copy beside the original needs another prefix, or no --bucket.`;
+    ? 'at once, because the original has stopped. If the original starts again, it accepts no more records'
+    : `once the original has been silent for ${formatDuration(takeOverDelayMs(head) / 1000)}. The original then accepts no more records`;
+  return `With the same --bucket, this cluster takes over the backup ${when}. A copy beside the original needs another prefix, or no --bucket.`;
 }
 
 export function describePoint({ sequence, timeMs }: RestorePoint): string {
