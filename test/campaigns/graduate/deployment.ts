@@ -68,9 +68,10 @@ export class Deployment {
     return Array.from({ length: this.#brokers }, (_, index) => `localhost:${this.#firstPort + index}`).join();
   }
 
-  /** The client settings of the admin of a secure cluster. */
+  /** The client settings of the admin of a secure cluster. `graduate` moves them, and `adopt` moves them back. */
   get clientSettings(): string | undefined {
-    return this.isSecure ? join(this.data, '1', 'security', 'client.properties') : undefined;
+    const security = this.#isKafka ? '__cluster_metadata-0/security' : 'security';
+    return this.isSecure ? join(this.data, '1', security, 'client.properties') : undefined;
   }
 
   /** Starts a new cluster. */
