@@ -1,5 +1,5 @@
 import { queueMicrotask, type Scheduler } from '#platform';
-import { EvictingAccount } from './evicting-account.ts';
+import { EvictingAccount, evictLargest, evictOldest } from './evicting-account.ts';
 
 /** Requests up to this size are read even if the memory budget is used up, so that small requests always get through. */
 export const smallRequestBytes = 64 * 1024;
@@ -40,9 +40,9 @@ export class MemoryBudget {
     this.requests = new MemoryAccount(limitBytes / 2, scheduler);
     this.decoded = new MemoryAccount(limitBytes / 4, scheduler);
     this.responses = new MemoryAccount(limitBytes / 4, scheduler);
-    this.unread = new EvictingAccount('unread', limitBytes / 2);
+    this.unread = new EvictingAccount('unread', limitBytes / 2, evictOldest);
     this.http = new MemoryAccount(limitBytes / 4, scheduler);
-    this.logins = new EvictingAccount('logins', limitBytes / 16);
+    this.logins = new EvictingAccount('logins', limitBytes / 16, evictLargest);
     this.decompression = new MemoryAccount(Math.max(limitBytes, minDecompressionBytes), scheduler);
   }
 }
