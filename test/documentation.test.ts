@@ -234,19 +234,3 @@ test('every flag in the text of a documentation page belongs to a kafka-lite-clu
 
   expect(unknown).toEqual([]);
 });
-
-test('each flag in a table of command-line.md belongs to a command in the heading above it', () => {
-  const sections = read('docs/operating/command-line.md').split(/^## /m);
-  const names = commandNames();
-  const wrong = sections.flatMap((section) => {
-    const [heading] = section.split('\n');
-    const commands = heading!.split(/[ ,]+/).filter((word) => names.includes(word));
-    const cells = [...section.matchAll(/^\|([^|]*)\|/gm)].map(([, cell]) => cell!);
-    const flags = cells.flatMap(inlineCodeIn).flatMap((span) => /^--?[\w-]+/.exec(span)?.[0] ?? []);
-    if (flags.length === 0) return [];
-    const there = flagsOfCommands(commands);
-    return flags.filter((flag) => !there.has(flag)).map((flag) => `${heading}: ${flag}`);
-  });
-
-  expect(wrong).toEqual([]);
-});

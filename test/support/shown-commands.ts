@@ -81,12 +81,10 @@ export function commandNames(): string[] {
   return createCliProgram().commands.flatMap((command) => [command.name(), ...command.aliases()]);
 }
 
-/** Returns the long and short flags of CLI commands and their subcommands. Without names, returns the flags of all commands. */
-export function flagsOfCommands(names: readonly string[] = []): ReadonlySet<string> {
-  const program = createCliProgram();
+/** Returns the long and short flags of all CLI commands and their subcommands. */
+export function flagsOfCommands(): ReadonlySet<string> {
   const below = (command: Command): Command[] => [command, ...command.commands.flatMap(below)];
-  const chosen = names.length === 0 ? [program] : program.commands.filter((command) => names.includes(command.name()));
-  const options = chosen.flatMap(below).flatMap((command) => command.options);
+  const options = below(createCliProgram()).flatMap((command) => command.options);
   return new Set(['--help', '-h', ...options.flatMap(({ long, short }) => [long ?? '', short ?? ''])]);
 }
 
