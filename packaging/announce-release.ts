@@ -11,7 +11,7 @@ const root = join(import.meta.dirname, '..');
 const notice = /^The package is not on (?:npm|PyPI) yet\b.*\n\n?/gm;
 /** Replaces the notice in the README. */
 const announcement =
-  'You need no clone: `npx kafka-lite-cluster up` starts the same brokers, and `npm i -D kafka-lite-cluster` adds clusters to your tests.\n\n';
+  'You need no clone: `npx kafka-lite-cluster up` starts the same brokers, and `npm i -D kafka-lite-cluster vitest kafkajs` installs what this test needs.\n\n';
 /** Pages whose readers have a clone only because there is no package. Other pages, such as clients.md, keep `./kafka-lite-cluster`. */
 const pagesForNpx = ['README.md', 'docs/getting-started.md', 'docs/operating/deployment.md'];
 

@@ -56,6 +56,7 @@ test('announcing the release replaces every tarball with the package on npm', ()
 
   expect(findLines(fromTarball, announced)).toEqual([]);
   expect(announced('README.md')).toContain('`npx kafka-lite-cluster up`');
+  expect(announced('README.md')).toContain('`npm i -D kafka-lite-cluster vitest kafkajs`');
   expect(announced('docs/getting-started.md')).toContain('$ npm i -D kafka-lite-cluster vitest kafkajs\n');
   expect(announced('examples/vitest/package.json')).toMatch(/"kafka-lite-cluster": "\d/);
 });
