@@ -91,6 +91,10 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
     if (this.#isAbandoned()) return Promise.resolve();
     if (isWriteThrough) return this.#writeThrough(buffers, position);
     return this.#withDescriptor(async (descriptor) => {
+      // Drop a write that was still queued at close(), because the file may have a new owner by now. Only a write-through has promised
+      // durability. An error for the others would take the data directory offline when a segment is deleted.
+      if (this.#closed && this.#reopenFlags === writeThroughFlags) this.#assertOpen();
+      if (this.#closed) return;
       this.isUnsynced = this.#reopenFlags !== writeThroughFlags;
       let rest = buffers.filter((buffer) => buffer.length > 0);
       let at = position;

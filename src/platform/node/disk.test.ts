@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { NodeDisk } from './disk.ts';
+import { OpenFiles } from './open-files.ts';
 
 const disk = new NodeDisk();
 let directory: string;
@@ -84,6 +85,26 @@ test.runIf(fs.existsSync('/proc/self/fd'))('close() keeps the file descriptor op
   file.close();
   expect((await Promise.all(reads)).map((bytes) => bytes.length)).toEqual([1000, 500]);
   expect(open()).toBe(before);
+});
+
+test.each([false, true])('a queued write does not touch the file after close(), with isWriteThrough %s', async (isWriteThrough) => {
+  const openFiles = new OpenFiles(1);
+  const limited = new NodeDisk({ openFiles });
+  const file = limited.open(`${directory}/file`, 'create');
+  await openFiles.operations.acquire();
+  const writing = file.writeInBackground([Buffer.from('old')], 0, { isWriteThrough: isWriteThrough && file.canWriteThrough });
+  limited.open(`${directory}/other`, 'create').close();
+
+  file.close();
+  fs.writeFileSync(`${directory}/file`, 'new');
+  openFiles.operations.release();
+
+  const isRejected = await writing.then(
+    () => false,
+    () => true,
+  );
+  expect(fs.readFileSync(`${directory}/file`, 'utf8')).toBe('new');
+  expect(isRejected).toBe(isWriteThrough && file.canWriteThrough);
 });
 
 test('syncDirectory succeeds if the file system cannot sync directories, but rejects on an I/O error', async () => {
