@@ -14,7 +14,7 @@ export type ClaimBase = Omit<EntryHead, keyof typeof noChanges | 'writer' | 'wri
 /** The entry before the first one. The settings are placeholders until the new cluster writes. */
 export function emptyClaimBase(prefixId: string, idleIntervalMs: number): ClaimBase {
   const points = { latestPoint: { sequence: 0, timeMs: 0 }, oldestSequence: 0, timeMs: 0, retentionMs: 0 };
-  return { sequence: 0, prefixId, idleIntervalMs, ...points, topicDefaults: [], isSecure: false };
+  return { sequence: 0, prefixId, idleIntervalMs, ...points, topicDefaults: [], isSecure: false, offsetsRetentionMinutes: 0 };
 }
 
 /** Writes an entry without changes, which shows that its writer is alive. @returns false if somebody else has written that entry */

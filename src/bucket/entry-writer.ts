@@ -14,7 +14,16 @@ export class EntryConflictError extends Error {}
 export interface EntryContext
   extends Pick<
     EntryHead,
-    'writer' | 'timeMs' | 'retentionMs' | 'prefixId' | 'writerToken' | 'isReleased' | 'idleIntervalMs' | 'topicDefaults' | 'isSecure'
+    | 'writer'
+    | 'timeMs'
+    | 'retentionMs'
+    | 'prefixId'
+    | 'writerToken'
+    | 'isReleased'
+    | 'idleIntervalMs'
+    | 'topicDefaults'
+    | 'isSecure'
+    | 'offsetsRetentionMinutes'
   > {
   /** Wall-clock time without jumps into the future. */
   readonly retentionNowMs: number;

@@ -224,11 +224,14 @@ export class RestorePoint {
   readonly isSecure: boolean;
   /** The retention and cleanup configs that the brokers had set for all topics. */
   readonly topicDefaults: ReadonlyMap<string, string>;
+  /** `offsets.retention.minutes` of the cluster; 0 if it is unknown. */
+  readonly offsetsRetentionMinutes: number;
   readonly #ranges: readonly LogRange[];
   readonly #source: RestoreSource;
   #transactions: Promise<RestoredTransaction[]> | undefined;
 
-  constructor({ sequence, timeMs, writer, problems, ranges, isReleased, isSecure, topicDefaults }: Entry, source: RestoreSource) {
+  constructor(entry: Entry, source: RestoreSource) {
+    const { sequence, timeMs, writer, problems, ranges, isReleased, isSecure, topicDefaults, offsetsRetentionMinutes } = entry;
     this.sequence = sequence;
     this.timeMs = timeMs;
     this.clusterId = writer.clusterId;
@@ -236,6 +239,7 @@ export class RestorePoint {
     this.isFinal = isReleased;
     this.isSecure = isSecure;
     this.topicDefaults = new Map(topicDefaults.map(({ name, value }) => [name, value]));
+    this.offsetsRetentionMinutes = offsetsRetentionMinutes;
     this.#ranges = ranges;
     this.#source = source;
   }

@@ -187,7 +187,15 @@ export class TestBackup {
   readonly #key: Buffer | undefined;
 
   constructor({ key, retentionMs = 3_600_000, ...limits }: Partial<BucketLimits> & { key?: Buffer; retentionMs?: number } = {}) {
-    this.settings = { intervalMs: 1000, idleIntervalMs: 10_000, retentionMs, takeOver: '', topicDefaults: [], isSecure: false };
+    this.settings = {
+      intervalMs: 1000,
+      idleIntervalMs: 10_000,
+      retentionMs,
+      takeOver: '',
+      topicDefaults: [],
+      isSecure: false,
+      offsetsRetentionMinutes: 0,
+    };
     this.#limits = { ...defaultBucketLimits, ...limits };
     this.#key = key;
     this.bucket = new Bucket({ store: this.server.store, key }, this.world.node('reader').platform);

@@ -23,7 +23,7 @@ const maxListedProblems = 5;
 const quickAttempts = 4;
 
 /** The `bucket.*` configs, and those that a restore point stores. They can change at any time. */
-export interface UploaderSettings extends Pick<EntryHead, 'topicDefaults' | 'isSecure'> {
+export interface UploaderSettings extends Pick<EntryHead, 'topicDefaults' | 'isSecure' | 'offsetsRetentionMinutes'> {
   readonly intervalMs: number;
   readonly idleIntervalMs: number;
   readonly retentionMs: number;
@@ -298,7 +298,8 @@ export class Uploader {
     const { bucket, source, settings, limits, retentionNow } = this.#options;
     const { image, timeMs } = this.#cut!;
     const { clusterId, controllerEpoch } = source;
-    const { retentionMs, idleIntervalMs, topicDefaults, isSecure } = settings();
+    const { retentionMs, idleIntervalMs, topicDefaults, isSecure, offsetsRetentionMinutes } = settings();
+    const stored = { retentionMs, idleIntervalMs, topicDefaults, isSecure, offsetsRetentionMinutes };
     const writer = {
       clusterId,
       controllerEpoch,
@@ -306,7 +307,7 @@ export class Uploader {
       metadataEpoch: image.leaderEpoch,
       metadataTimeMs: image.timestamp,
     };
-    const head = { ...this.#signature!, writer, timeMs, isReleased, retentionMs, idleIntervalMs, topicDefaults, isSecure };
+    const head = { ...this.#signature!, writer, timeMs, isReleased, ...stored };
     const entry = this.#entry!;
     const catalog = this.#catalog!;
     this.#closed.signal.throwIfAborted();

@@ -27,5 +27,6 @@ export function readUploaderSettings(configs: EffectiveConfigs, image: MetadataI
       return source === 'default' ? [] : [{ name, value: value! }];
     }),
     isSecure,
+    offsetsRetentionMinutes: configs.brokerNumber(image, 'offsets.retention.minutes'),
   };
 }

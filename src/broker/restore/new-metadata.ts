@@ -41,6 +41,8 @@ const skippedLeaderEpochs = 1000;
 const skippedProducerIds = 1_000_000_000n;
 const producerIdBlocks = { count: 1_000_000, size: 1_000_000n };
 
+const offsetsRetention = 'offsets.retention.minutes';
+
 /** The size of the new cluster, and its topics. */
 export interface ClusterShape {
   /** Number of brokers. */
@@ -70,13 +72,14 @@ interface RestoreInput {
   readonly transactionCount: number;
   /** See `RestorePoint.topicDefaults`. */
   readonly topicDefaults: ReadonlyMap<string, string>;
+  readonly offsetsRetentionMinutes: number;
 }
 
 /** The result depends only on the arguments. @throws RestoreError */
 export function* createMetadata(
   old: MetadataImage,
   shape: ClusterShape,
-  { random, takeOver, retentionMs, transactionCount, topicDefaults }: RestoreInput,
+  { random, takeOver, retentionMs, transactionCount, topicDefaults, offsetsRetentionMinutes }: RestoreInput,
 ): Steps<NewMetadata> {
   const { count, firstId = 1, replicationFactor = 1, excludedTopics = [] } = shape;
   if (replicationFactor > count)
@@ -92,6 +95,8 @@ export function* createMetadata(
   const configs = new EffectiveConfigs({ nodeId: -1 });
   const topics = old.topics.all().filter(({ name }) => !excludedTopics.includes(name));
   const kept = findMissingDefaults(topicDefaults, old, shape);
+  const keepsOffsetsLonger =
+    !shape.properties?.has(offsetsRetention) && offsetsRetentionMinutes > configs.brokerNumber(old, offsetsRetention);
   const image = applyRecords([
     ...imageToRecords(old).filter((record) => isKept(record, excludedTopics)),
     ...topics.flatMap(({ name }) => topicDefaultRecords(name, kept, old)),
@@ -102,6 +107,7 @@ export function* createMetadata(
     ...(retentionMs > configs.brokerNumber(old, 'bucket.retention.ms')
       ? clusterConfigRecords(old, 'bucket.retention.ms', String(retentionMs))
       : []),
+    ...(keepsOffsetsLonger ? clusterConfigRecords(old, offsetsRetention, String(offsetsRetentionMinutes)) : []),
   ]);
   const empty = { image, configs };
   const factorOf = (topic: TopicImage) => chooseReplicationFactor(topic, old, empty, shape);
@@ -111,6 +117,10 @@ export function* createMetadata(
   if (kept.length > 0)
     notes.push(
       `The old brokers had set ${kept.map(([name, value]) => `${name}=${value}`).join(' and ')} for all topics. The restored topics keep that as their own config. New topics get the defaults of the new brokers.`,
+    );
+  if (keepsOffsetsLonger)
+    notes.push(
+      `The old brokers had set ${offsetsRetention}=${offsetsRetentionMinutes}. The cluster keeps that as its own config, which overrides --config.`,
     );
   return { image: stopped.image, firstProducerId, notes };
 }

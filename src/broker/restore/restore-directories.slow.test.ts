@@ -320,3 +320,20 @@ test('a long bucket.retention.ms from the flags of the old brokers becomes a con
 
     expect(restored.brokers[0]!.cluster.metadata.configs.of('broker', '').get('bucket.retention.ms')).toBe('2592000000');
   }));
+
+test.each([
+  { before: '43200', given: undefined, stored: '43200', because: 'the default would expire offsets' },
+  { before: '60', given: undefined, stored: undefined, because: 'the default keeps them longer' },
+  { before: '43200', given: '60', stored: undefined, because: 'the operator has chosen another value' },
+])('offsets.retention.minutes=$before of the old brokers is restored as $stored: $because', ({ before, given, stored }) => {
+  const name = 'offsets.retention.minutes';
+  const old = new TestCluster(1);
+  return old.run(async () => {
+    await old.start({ configs: { [name]: before } });
+
+    const restored = await replace(old, 1, { properties: new Map(given === undefined ? [] : [[name, given]]) });
+
+    expect(restored.image.configs.of('broker', '').get(name)).toBe(stored);
+    await alterSettings(restored.client, { kind: 'broker', name: '' }, { [name]: '20160' });
+  });
+});

@@ -132,6 +132,7 @@ async function createContent(point: RestorePoint, earlierId: string | undefined,
     retentionMs: head.retentionMs,
     transactionCount: transactions.length,
     topicDefaults: point.topicDefaults,
+    offsetsRetentionMinutes: point.offsetsRetentionMinutes,
   };
   const { image, firstProducerId, notes } = await platform.clock.scheduler.run(createMetadata(old, options, input));
   const records = await platform.clock.scheduler.map(imageToRecords(image), (record) => encodeRecord(record, metadataVersionOf(image)));

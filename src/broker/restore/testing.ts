@@ -12,7 +12,7 @@ import { type RestoreOptions, type RestorePlan, restoreDirectories } from './res
 
 export const dataPath = '/data';
 const port = 9092;
-const properties = new Map([
+const commonProperties = new Map([
   ['bucket.retention.ms', '2592000000'],
   ['bucket.upload.interval.ms', '200'],
   ['bucket.idle.interval.ms', '1000'],
@@ -59,7 +59,8 @@ export class TestCluster {
   }
 
   /** Resolves when all brokers are ready, and all replicas are in sync. */
-  async start({ hasBucket = true } = {}): Promise<void> {
+  async start({ hasBucket = true, configs = {} as Record<string, string> } = {}): Promise<void> {
+    const properties = new Map([...commonProperties, ...Object.entries(configs)]);
     const start = ({ name, platform }: SimulatedNode, index: number) => {
       const peers = this.hosts.filter((other) => other.name !== name).map(({ name: host }) => ({ host, port }));
       const hosts = [this.world.network.dns.addressOf(name)!];

@@ -31,7 +31,8 @@ export const coordinatorConfigs: readonly ConfigDefinition[] = [
     'int',
     10_080,
     'How long the offsets of an empty group are retained, and those of topics to which the group is no longer subscribed, in minutes.',
-    { rule: atLeast(1) },
+    // Static in Apache Kafka. A restore stores it for the cluster, so the operator must be able to change it there.
+    { rule: atLeast(1), dynamic: true },
   ),
   defineConfig(
     'offsets.retention.check.interval.ms',

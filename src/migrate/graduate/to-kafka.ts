@@ -44,10 +44,12 @@ export async function prepareForKafka(
   await applyTieredStarts(cluster);
   const records = recordsForKafka(cluster, level).map((record) => encodeRecord(record, level));
   await quorum.change((id) => planned.find((broker) => broker.id === id)!.controller, records);
+  // Apache Kafka reads this config only from its file, and would expire offsets after its default.
+  const staticInKafka = [...image.configs.of('broker', '')].filter(([name]) => name === 'offsets.retention.minutes');
   for (const [index, broker] of planned.entries()) {
     const { security, directory } = brokers[index]!;
     await security?.moveFor('Apache Kafka');
-    const settings = settingsForKafka(disk, broker.directory, level);
+    const settings = new Map([...settingsForKafka(disk, broker.directory, level), ...staticInKafka]);
     const properties = kafkaProperties({
       broker,
       all: planned,

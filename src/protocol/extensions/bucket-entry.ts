@@ -51,6 +51,8 @@ export const bucketEntryHead = defineMessage({
     unreadable: array({ object: string(), sequence: number(), message: string() }, { tag: 6 }),
     /** In a stored catalog: no log has a higher id, not even one of an unreadable entry. */
     maxLogId: int32({ tag: 7, default: 0 }),
+    /** `offsets.retention.minutes` of the writer; 0 if it is unknown. */
+    offsetsRetentionMinutes: int32({ tag: 8, default: 0 }),
   },
 });
 
