@@ -1,13 +1,16 @@
-import { type RestoreOptions as DirectoryOptions, RestoreError, restoreDirectories } from '#broker/restore/index.ts';
+import { type RestoreOptions as DirectoryOptions, RestoreError, type RestorePlan, restoreDirectories } from '#broker/restore/index.ts';
 import { Bucket, BucketError, decodeBucketKey, RestoreSource } from '#bucket';
-import { type ObjectStore, ObjectStoreError, openObjectStore } from '#platform';
+import { isLoopback, type ObjectStore, ObjectStoreError, openObjectStore } from '#platform';
 import { OptionError } from './option-error.ts';
+import type { ClusterOptions } from './options.ts';
 import { type RestoreOptions, timeOf } from './restore-options.ts';
+import { warn } from './warn.ts';
 
 /** Fills the data directories of all brokers from a backup. It writes nothing to the bucket, not even a lease. @throws OptionError */
 export async function restoreBackup(
   given: string | RestoreOptions,
-  { platform, targets, signal }: Pick<DirectoryOptions, 'platform' | 'targets' | 'signal'>,
+  options: ClusterOptions,
+  { platform, targets }: Pick<DirectoryOptions, 'platform' | 'targets'>,
 ): Promise<void> {
   const { bucket, at, key: keyFile }: RestoreOptions = typeof given === 'string' ? { bucket: given } : given;
   const key = keyFile === undefined ? undefined : decodeBucketKey(Buffer.from(keyFile));
@@ -17,11 +20,23 @@ export async function restoreBackup(
     store = await openObjectStore(bucket, process.env, { retries: true });
     const source = await RestoreSource.open(new Bucket({ store, key }, platform), { takesLease: false });
     const choice = { atMs: at === undefined ? undefined : timeOf(at) };
-    await restoreDirectories({ platform, source, choice, count: targets.length, targets, signal });
+    const onPlan = ({ point }: RestorePlan) => void (point.isSecure && checkAccess(options));
+    await restoreDirectories({ platform, source, choice, count: targets.length, targets, signal: options.signal, onPlan });
   } catch (error) {
     if (!(error instanceof RestoreError || error instanceof BucketError || error instanceof ObjectStoreError)) throw error;
     throw new OptionError(`restore: ${error.message}.`);
   } finally {
     store?.close();
   }
+}
+
+/**
+ * Keeps the data of a secure cluster from other machines. Passwords are not enough, because a test cluster also accepts unsigned tokens.
+ * @throws OptionError
+ */
+function checkAccess({ host, security, logger }: ClusterOptions): void {
+  const problem = 'the backup is from a secure cluster, but everybody';
+  if (host !== undefined && !isLoopback(host) && security?.login !== 'certificate')
+    throw new OptionError('host', host, `${problem} could read it here`, "Remove host, or set security.login to 'certificate'");
+  if (security === undefined) warn(logger, `restore: ${problem} on this machine can read it. Add the option security.`);
 }

@@ -34,6 +34,7 @@ import { untilCoordinatorsLoaded, untilUnfenced } from './reset.ts';
 import { ClusterSecurity } from './security/cluster-security.ts';
 import { removeOtherAccess } from './security/restore-access.ts';
 import { readManifest, restoreBroker, type SnapshotManifest } from './snapshot.ts';
+import { warn } from './warn.ts';
 
 const defaultHost = '127.0.0.1';
 /** Wildcard addresses: brokers can listen on them, but clients cannot connect to them. */
@@ -69,7 +70,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<KafkaC
     cluster = new KafkaCluster({ brokers, clock, processKeepAlive: anchor, description, ...parts });
     if (options.restore !== undefined) {
       const platform = { clock, log: (options.logger ?? silentLogger) as Logger, random: new SystemRandom() };
-      await (await import('./restore.ts')).restoreBackup(options.restore, { platform, targets: parts.data, signal: options.signal });
+      await (await import('./restore.ts')).restoreBackup(options.restore, options, { platform, targets: parts.data });
     }
     await startBrokers(brokers, parts.direct, description, options, clock.monotonic());
     const started = cluster;
@@ -98,10 +99,9 @@ async function startBrokers(
   // Clients can know a fixed port before the cluster is ready.
   await Promise.all(brokers.map((broker) => broker.start({ awaitsInit: Boolean(options.port) })));
   await untilUnfenced(direct, brokers, remainingMs(), signal);
-  const warn = (message: string) => (logger === undefined ? process.emitWarning(message, 'KafkaLiteWarning') : logger.warn({}, message));
-  for (const note of description.notes) warn(note);
+  for (const note of description.notes) warn(logger, note);
   await Promise.all([
-    removeOtherAccess(direct, description).then(() => applySetUp(direct, description, warn)),
+    removeOtherAccess(direct, description).then(() => applySetUp(direct, description, (message) => warn(logger, message))),
     untilCoordinatorsLoaded(direct, remainingMs(), signal),
   ]);
   for (const { broker } of brokers) broker?.admitClients();

@@ -35,14 +35,18 @@ beforeAll(async () => {
     await old.produce('orders', ['third']);
     await old.lose();
   });
-  for (const [name, bytes] of old.store.objects) {
-    mkdirSync(join(original, name, '..'), { recursive: true });
-    writeFileSync(join(original, name), bytes);
-  }
+  saveBucket(old, original);
   writeFileSync(join(root, 'key'), `${key}\n`);
 });
 
 afterAll(() => rmSync(root, { recursive: true }));
+
+function saveBucket({ store }: TestCluster, directory: string): void {
+  for (const [name, bytes] of store.objects) {
+    mkdirSync(join(directory, name, '..'), { recursive: true });
+    writeFileSync(join(directory, name), bytes);
+  }
+}
 
 /** A copy of the backup, and an empty data directory. */
 function prepare() {
@@ -160,4 +164,27 @@ test('startCluster starts from a backup at a time, and writes nothing to the buc
 
   expect(readdirSync(original, { recursive: true })).toEqual(before);
   await expect(startCluster({ restore: bucket })).rejects.toMatchObject({ name: 'OptionError', message: expect.stringContaining('key') });
+});
+
+test('startCluster keeps the backup of a secure cluster from other machines, and warns on this one', async () => {
+  const old = new TestCluster(1, new SimulatedWorld({ seed: 1, wallStartMs: Date.now() - 60_000 }));
+  await old.run(async () => {
+    const authorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
+    await old.start({ configs: { 'authorizer.class.name': authorizer, 'allow.everyone.if.no.acl.found': 'true' } });
+    await createTopic(old.client, { name: 'orders' });
+    await old.produce('orders', ['secret']);
+    await old.lose();
+  });
+  saveBucket(old, join(root, 'secure'));
+  const restore = pathToFileURL(join(root, 'secure')).href;
+  const warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warning.mockRestore());
+  const [host, users] = ['0.0.0.0', { alice: 'secret' }];
+
+  await expect(readOrders({ restore, host })).rejects.toThrow('is from a secure cluster');
+  await expect(readOrders({ restore, host, security: { users } })).rejects.toThrow('is from a secure cluster');
+  expect(await readOrders({ restore, host, security: { users, login: 'certificate' } })).toEqual(['secret']);
+  expect(warning).not.toHaveBeenCalled();
+  expect(await readOrders({ restore })).toEqual(['secret']);
+  expect(warning).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('is from a secure cluster'), 'KafkaLiteWarning');
 });
