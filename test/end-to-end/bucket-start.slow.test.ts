@@ -49,6 +49,7 @@ test('an encrypted backup needs its key, belongs to one cluster, and is not repl
   await unmounted.until('running on');
   expect([unmounted.errors, existsSync(root)]).toEqual([expect.stringContaining('has vanished. Mount its disk'), false]);
   await forgotten.untilError('--bucket is missing, so the backup in file:');
+  await forgotten.untilError('cannot notice a successor');
 }, 90_000);
 
 test('a server that ignores conditional writes stops the start', async () => {

@@ -38,7 +38,7 @@ export async function openBrokerBucket(flags: BucketFlags, directories: readonly
   const earlier = files.flatMap((path) => readTextIfExists(disk, path)?.trim() ?? []);
   const url = findBucketUrl(flags);
   if (url === undefined) {
-    const note = `--bucket is missing, so the backup in ${earlier[0]} has stopped. If you want that, delete ${files.join(', ')}.`;
+    const note = `--bucket is missing, so the backup in ${earlier[0]} has stopped. This broker cannot notice a successor, and accepts records that a successor would lack. To run without a backup, delete ${files.join(', ')}.`;
     return { bucket: undefined, wasUsed: false, notes: earlier.length === 0 ? [] : [note] };
   }
   const root = directoryOfObjectStore(url);
