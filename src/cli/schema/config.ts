@@ -14,7 +14,7 @@ export interface SchemaConfigFlags extends SubjectFlags {
 
 /** `schema config`: applies the changes of the flags, and prints the config and mode that are in effect. */
 export async function schemaConfig(argument: string | undefined, flags: SchemaConfigFlags): Promise<ExitCode> {
-  const subject = readOptionalSubject(argument, flags);
+  const subject = await readOptionalSubject(argument, flags);
   const level = flags.compatibility === undefined ? undefined : readChoice('--compatibility', flags.compatibility, compatibilityLevels);
   const policy =
     flags.compatibilityPolicy === undefined

@@ -1,6 +1,8 @@
+import { TopicContexts } from '#client';
 import { findSimilarNames } from '#metadata';
-import type { Version } from '#schemas';
+import { qualifySubject, type Version } from '#schemas';
 import { CliError, UsageError } from '../cli-error.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { RegistryFlags } from './with-registry.ts';
 
@@ -9,20 +11,27 @@ export interface SubjectFlags extends RegistryFlags {
   key?: boolean;
 }
 
-/** Returns the subject of the argument or of --topic; undefined if there is neither. @throws CliError */
-export function readOptionalSubject(argument: string | undefined, { topic, key }: SubjectFlags): string | undefined {
+/**
+ * Returns the subject of the argument or of --topic; undefined if there is neither. The subject of a topic is in the context of that topic.
+ * With --registry, there is no cluster to ask for it.
+ * @throws CliError
+ */
+export async function readOptionalSubject(argument: string | undefined, flags: SubjectFlags): Promise<string | undefined> {
+  const { topic, key } = flags;
   // An unset shell variable must not select the whole registry.
   if (argument === '' || topic === '') throw new CliError('The subject or topic is empty.', exitCodes.usage);
   if (topic === undefined && key) throw new CliError('--key needs --topic.', exitCodes.usage);
   if (topic === undefined) return argument;
   if (argument !== undefined)
     throw new UsageError('--topic', topic, `cannot be combined with the subject "${argument}"`, 'Remove one of them');
-  return `${topic}-${key ? 'key' : 'value'}`;
+  const name = `${topic}-${key ? 'key' : 'value'}`;
+  if (flags.registry !== undefined) return name;
+  return qualifySubject(await withCluster(flags, async (cluster) => new TopicContexts().of(cluster, topic)), name);
 }
 
 /** @throws CliError */
-export function readSubject(argument: string | undefined, flags: SubjectFlags): string {
-  const subject = readOptionalSubject(argument, flags);
+export async function readSubject(argument: string | undefined, flags: SubjectFlags): Promise<string> {
+  const subject = await readOptionalSubject(argument, flags);
   if (subject === undefined) throw new CliError('The subject is missing. Name one, such as orders-value, or use --topic.', exitCodes.usage);
   return subject;
 }

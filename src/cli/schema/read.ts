@@ -40,7 +40,7 @@ export interface SchemaGetFlags extends SubjectFlags {
 
 /** `schema get`: prints only the schema on stdout, so that it can be saved in a file. */
 export async function schemaGet(argument: string | undefined, flags: SchemaGetFlags): Promise<ExitCode> {
-  const found = await withRegistry(flags, selectSchema(argument, flags));
+  const found = await withRegistry(flags, await selectSchema(argument, flags));
   if (flags.json) {
     printJson(found);
     return exitCodes.ok;
@@ -52,12 +52,12 @@ export async function schemaGet(argument: string | undefined, flags: SchemaGetFl
   return exitCodes.ok;
 }
 
-function selectSchema(
+async function selectSchema(
   argument: string | undefined,
   flags: SchemaGetFlags,
-): (registry: SchemaRegistry) => Promise<SchemaContent & Partial<SubjectVersion>> {
+): Promise<(registry: SchemaRegistry) => Promise<SchemaContent & Partial<SubjectVersion>>> {
   if (flags.id === undefined) {
-    const subject = readSubject(argument, flags);
+    const subject = await readSubject(argument, flags);
     const version = readVersion(flags.schemaVersion ?? 'latest');
     return (registry) =>
       registry.getVersion(subject, version, { deleted: flags.deleted }).catch((error) => explainNotFound(registry, subject, error));

@@ -33,7 +33,7 @@ export async function readSchemaFiles([first, second]: SchemaFileArguments, flag
       `The subject is missing. Put it before ${argument}, or use --topic. If ${argument} is the subject, add - to read stdin.`,
       exitCodes.usage,
     );
-  const subject = readSubject(argument, flags);
+  const subject = await readSubject(argument, flags);
   const type = flags.type === undefined ? undefined : readChoice('--type', flags.type, schemaTypes);
   const references = (flags.reference ?? []).map(readReference);
   if (path === undefined && process.stdin.isTTY)
