@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
+import { registryTransport } from '#cli/common/registry-transport.ts';
 import { runInProcess } from '#cli/testing-in-process.ts';
 import { type KafkaCluster, startCluster } from '#embed';
 import { RemoteRegistry } from '#schemas';
@@ -130,6 +131,29 @@ describe('the schema commands', { timeout: 60_000 }, () => {
       { subject: 'orders-value', version: 1, id: 1, schemaType: 'AVRO' },
     ]);
     await expect.poll(async () => (await runInProcess(['complete', '--', 'schema', 'get', 'o'])).output).toBe('orders-value\n');
+  });
+
+  test('--topic means the subject in the context of the topic', async () => {
+    await schema('register orders-value order.avsc');
+    await cluster.createTopics({ orders: { configs: { 'confluent.schema.validation.context.name': '.prod' } } });
+
+    expect((await schema('register --topic=orders proto/shop/payment.proto')).output).toMatch(/:\.prod:shop.*\n.* of :\.prod:orders-value/);
+    for (const words of ['check proto/shop/payment.proto', 'get', 'config --compatibility=FULL', 'delete --permanent --yes'])
+      expect((await schema(`${words} --topic=orders --json`)).output, words).toContain('":.prod:orders-value"');
+
+    expect(await schema('get orders-value')).toMatchObject({ code: 0 });
+    expect((await schema(`get --topic=orders --registry=${cluster.schemaRegistryUrl}`)).errors).toMatch(/^orders-value, /);
+  });
+
+  test('import copies an alias that has no versions, also into another context', async () => {
+    await other.reset({ schemas: { a: '"int"', ':.prod:b': '"long"' } });
+    const source = new RemoteRegistry({ url: other.schemaRegistryUrl, timeoutMs: 10_000, transport: registryTransport({}) });
+    await source.updateConfig('orders-value', { alias: 'a' });
+    await source.updateConfig(':.test:c', { alias: ':.prod:b' });
+
+    expect(await schema(`import ${other.schemaRegistryUrl}`)).toMatchObject({ code: 0 });
+
+    expect([(await schema('get orders-value')).output, (await schema('get :.test:c')).output]).toEqual(['"int"\n', '"long"\n']);
   });
 
   test('import writes nothing if ids conflict, and restores the mode after Ctrl-C', async () => {

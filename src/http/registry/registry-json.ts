@@ -62,7 +62,7 @@ function withKeys(...keys: readonly string[]) {
 
 const contentKeys = ['guid', 'schemaType', 'references', 'metadata', 'ruleSet', 'schema'];
 export const RegisteredJson = withKeys('id', 'version', ...contentKeys, 'warning');
-export const VersionJson = withKeys('subject', 'version', 'id', 'deleted', ...contentKeys);
+export const VersionJson = withKeys('subject', 'version', 'id', 'deleted', 'aliases', ...contentKeys);
 export const SchemaJson = withKeys('subject', 'version', 'maxId', ...contentKeys);
 export const ConfigResponseJson = Type.Unsafe<object>({ type: 'object' });
 export const Names = Type.Array(Type.String());
@@ -74,6 +74,7 @@ const parameters = {
   deletedOnly: flag,
   deletedAsNegative: flag,
   latestOnly: flag,
+  aliases: flag,
   normalize: flag,
   verbose: flag,
   fetchMaxId: flag,

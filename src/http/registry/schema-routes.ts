@@ -8,6 +8,7 @@ import type { Route } from '../route/route.ts';
 import { text } from '../route/schemas.ts';
 import { Names, queryWith, SchemaJson, VersionJson } from './registry-json.ts';
 import { pageOf, type RegistryContext, registryRoute, schemaTextRoute } from './registry-route.ts';
+import type { SubjectRights } from './subject-rights.ts';
 
 const maxListedSchemas = 1_000;
 const maxListBytes = 16 * 1024 * 1024;
@@ -23,12 +24,12 @@ export const schemaIdRoutes: readonly Route[] = [
     method: 'GET',
     path: '/schemas',
     summary: 'List up to 1,000 versions with their schemas',
-    query: queryWith('subjectPrefix', 'latestOnly', 'deleted', 'offset', 'limit'),
+    query: queryWith('subjectPrefix', 'latestOnly', 'deleted', 'aliases', 'offset', 'limit'),
     response: Type.Array(VersionJson),
     async handle({ query }, { registry, rights, clock }) {
       const page = pageOf(await rights.filter(await registry.listSchemas(query), subjectOf), query).slice(0, maxListedSchemas);
       await clock.scheduler.run(checkSize(page));
-      return page;
+      return query.aliases ? withReadableAliases(page, rights) : page;
     },
   }),
   registryRoute({
@@ -130,4 +131,12 @@ function* checkSize(page: readonly SubjectVersion[]): Steps<void> {
       throw new RegistryError('SCHEMA_TOO_LARGE', `These schemas have more than 16 MiB. Read them in pages, starting with limit=${index}.`);
     yield;
   }
+}
+
+/** Leaves out the aliases that the client may not read. Only one version of each subject names them, which limits the size of a page. */
+async function withReadableAliases(page: readonly SubjectVersion[], rights: SubjectRights): Promise<SubjectVersion[]> {
+  const isLast = (index: number) => page[index + 1]?.subject !== page[index]!.subject;
+  const names = page.flatMap(({ aliases = [] }, index) => (isLast(index) ? aliases : []));
+  const readable = new Set(await rights.filter(names, (name) => name));
+  return page.map((each, index) => ({ ...each, aliases: isLast(index) ? each.aliases?.filter((name) => readable.has(name)) : undefined }));
 }

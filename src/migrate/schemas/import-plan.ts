@@ -58,11 +58,14 @@ export interface ImportPlan {
 /** Called after each request for the settings of a scope. */
 type OnProgress = (done: number, total: number) => void;
 
-/** Reads everything that Confluent's API can list. That excludes the settings of subjects without versions. */
+/** Reads everything that Confluent's API can list. That excludes the settings of subjects without versions, unless they are aliases. */
 export async function readContent(registry: SchemaRegistry, onProgress?: OnProgress): Promise<RegistryContent> {
   const versions = await listAllVersions(registry, { deleted: true });
   const contexts = (await registry.listContexts()).map((context) => qualifySubject(context, '') || undefined);
-  const scopes = new Set([undefined, globalContext, ...contexts, ...versions.flatMap(({ subject }) => [contextScopeOf(subject), subject])]);
+  // A context that has only aliases is not listed, so ask for all contexts at once. Older registries know neither that prefix nor aliases.
+  const targets = await ifSupported(registry.listSchemas({ subjectPrefix: ':*:', aliases: true, latestOnly: true, deleted: true }));
+  const subjects = [...versions.map(({ subject }) => subject), ...(targets ?? []).flatMap(({ aliases = [] }) => aliases)];
+  const scopes = new Set([undefined, globalContext, ...contexts, ...subjects.flatMap((subject) => [contextScopeOf(subject), subject])]);
   return { versions, settings: await readSettings(registry, [...scopes], onProgress) };
 }
 
@@ -82,9 +85,11 @@ async function readSettings(registry: SchemaRegistry, scopes: readonly Scope[], 
   }
 }
 
-/** Returns undefined for 404 and 422. For example, older registries reject the names of contexts. */
+/** Returns undefined for 400, 404 and 422. For example, older registries reject the names of contexts. */
 function ifSupported<T>(request: Promise<T>): Promise<T | undefined> {
-  return ifFound(request).catch((error) => (error instanceof RegistryError && error.status === 422 ? undefined : Promise.reject(error)));
+  return ifFound(request).catch((error) =>
+    error instanceof RegistryError && [400, 422].includes(error.status) ? undefined : Promise.reject(error),
+  );
 }
 
 function contextScopeOf(subject: string): Scope {

@@ -74,6 +74,8 @@ export interface SubjectVersion extends SchemaContent {
   readonly guid?: string | undefined;
   /** Only present if the version is soft-deleted. */
   readonly deleted?: true | undefined;
+  /** The subjects that are aliases of this one. Only present in a list with {@link RegistryOptions.aliases}. */
+  readonly aliases?: readonly string[] | undefined;
 }
 
 /** The result of a registration. */
@@ -113,6 +115,8 @@ export interface RegistryOptions {
   /** Omit the subjects of the built-in registry in which all versions have an {@link owner}. */
   readonly withoutOwner?: boolean | undefined;
   readonly latestOnly?: boolean | undefined;
+  /** Also list the targets of the aliases that have the prefix, with the names of these aliases. Older registries ignore it. */
+  readonly aliases?: boolean | undefined;
   readonly normalize?: boolean | undefined;
   /** `serialized` returns a Protobuf schema as a FileDescriptorProto in base64, and `resolved` an Avro schema with its referenced types. */
   readonly format?: string | undefined;

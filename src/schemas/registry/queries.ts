@@ -68,10 +68,10 @@ export function listVersionsOfSchema(state: RegistryState, id: SchemaId, { subje
 }
 
 /** The subjects with a prefix, in sorted order. The prefix may start with a context, or with `:*:` for all contexts. */
-function* findSubjects(state: RegistryState, prefix: string): Steps<string[]> {
+function* findSubjects(subjects: Iterable<string>, prefix: string): Steps<string[]> {
   const wanted = prefix.startsWith(allContexts) ? { context: undefined, name: prefix.slice(allContexts.length) } : splitSubject(prefix);
   const found: string[] = [];
-  for (const subject of state.subjects()) {
+  for (const subject of subjects) {
     const { context, name } = splitSubject(subject);
     if (context === (wanted.context ?? context) && name.startsWith(wanted.name)) found.push(subject);
     yield;
@@ -85,18 +85,28 @@ export function* listSubjects(state: RegistryState, options: RegistryOptions): S
     const isLive = state.versionsOf(subject).length > 0;
     return options.deletedOnly ? !isLive : isLive || options.deleted;
   };
-  return (yield* findSubjects(state, options.subjectPrefix ?? allContexts)).filter(isListed);
+  return (yield* findSubjects(state.subjects(), options.subjectPrefix ?? allContexts)).filter(isListed);
 }
 
 export function* listSchemas(state: RegistryState, options: RegistryOptions): Steps<SubjectVersion[]> {
   const found: SubjectVersion[] = [];
-  for (const subject of yield* findSubjects(state, options.subjectPrefix ?? '')) {
+  const prefix = options.subjectPrefix ?? '';
+  const aliasesOf = options.aliases ? yield* findAliases(state, prefix) : new Map<string, string[]>();
+  for (const subject of new Set([...(yield* findSubjects(state.subjects(), prefix)), ...aliasesOf.keys()])) {
+    const aliases = aliasesOf.get(subject);
     for (const version of selectVersions(state, subject, options).slice(options.latestOnly ? -1 : 0)) {
-      found.push(toSubjectVersion(version));
+      found.push({ ...toSubjectVersion(version), ...(aliases && { aliases }) });
       yield;
     }
   }
   return found;
+}
+
+/** The aliases with a prefix, by their target. */
+function* findAliases(state: RegistryState, prefix: string): Steps<Map<string, string[]>> {
+  const aliasOf = (subject: string) => state.configs.get(subject)?.alias;
+  const aliases = (yield* findSubjects(state.configs.keys(), prefix)).filter((each) => aliasOf(each) && splitSubject(each).name !== '');
+  return Map.groupBy(aliases, (each) => subjectOfReference(aliasOf(each)!, each));
 }
 
 export function listContexts(state: RegistryState): string[] {

@@ -102,7 +102,7 @@ export class RemoteRegistry implements SchemaRegistry {
 
   async listSchemas(options: RegistryOptions = {}): Promise<SubjectVersion[]> {
     const versions = await orWithoutRoute(this.#listSchemasInPages(options), () => this.#listSchemasOfSubjects(options));
-    return versions.filter(({ subject }) => hasPrefix(subject, options.subjectPrefix));
+    return versions.filter(({ subject, aliases }) => aliases !== undefined || hasPrefix(subject, options.subjectPrefix));
   }
 
   async getVersion(subject: string, version: Version, { deleted, format }: RegistryOptions = {}): Promise<SubjectVersion> {
@@ -198,10 +198,10 @@ export class RemoteRegistry implements SchemaRegistry {
   }
 
   /** A registry may return shorter pages than requested, or ignore the offset. So the list ends with a page that has nothing new. */
-  async #listSchemasInPages({ subjectPrefix, latestOnly, deleted }: RegistryOptions): Promise<SubjectVersion[]> {
+  async #listSchemasInPages({ subjectPrefix, latestOnly, deleted, aliases }: RegistryOptions): Promise<SubjectVersion[]> {
     const versions = new Map<string, SubjectVersion>();
     const readPage = (offset: number, limit: number): Promise<unknown> =>
-      this.#get('/schemas', { subjectPrefix, latestOnly, deleted, offset, limit }).catch((error: RegistryError) => {
+      this.#get('/schemas', { subjectPrefix, latestOnly, deleted, aliases, offset, limit }).catch((error: RegistryError) => {
         // Our brokers reject a page with too many bytes.
         if (limit === 1 || !error.is('SCHEMA_TOO_LARGE')) throw error;
         return readPage(offset, Math.ceil(limit / 8));

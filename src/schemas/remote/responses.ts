@@ -36,8 +36,14 @@ export function contentOf(json: unknown): SchemaContent & { guid?: string; maxId
 }
 
 export function versionOf(json: unknown): SubjectVersion {
-  const { id, deleted } = objectOf(json);
-  return { ...versionNameOf(json), id: integerOf(id), ...contentOf(json), ...(deleted === true && { deleted }) };
+  const { id, deleted, aliases } = objectOf(json);
+  return {
+    ...versionNameOf(json),
+    id: integerOf(id),
+    ...contentOf(json),
+    ...(deleted === true && { deleted }),
+    ...(Array.isArray(aliases) && { aliases: listOf(aliases, textOf) }),
+  };
 }
 
 export function versionNameOf(json: unknown): { subject: string; version: number } {

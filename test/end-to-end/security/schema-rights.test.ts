@@ -85,6 +85,15 @@ test('an alias gives no access after the rights on its target are revoked', asyn
   expect(await admin.get('/subjects/salaries-value/versions')).toEqual([1]);
 });
 
+test('the list of schemas names only the aliases that the user may read', async () => {
+  await admin.post('/subjects/own-Listed/versions', schemaWith('a'));
+  for (const name of ['own-Visible', 'hidden-value']) await admin.put(`/config/${name}`, { alias: 'own-Listed' });
+
+  expect(await mallory.get('/schemas?aliases=true')).toEqual([
+    expect.objectContaining({ subject: 'own-Listed', aliases: ['own-Visible'] }),
+  ]);
+});
+
 test('a user with only WRITE cannot create a context, but can register in one that exists', async () => {
   const register = () => writer.post('/subjects/:.new:own-value/versions', schemaWith('a'));
 
