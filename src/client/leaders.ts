@@ -1,4 +1,4 @@
-import { backoffMs, backoffs, ignoreError, NetworkError, sleep } from '#platform';
+import { backoffMs, backoffs, getOrInsert, ignoreError, NetworkError, sleep } from '#platform';
 import { asKafkaError, type ErrorName, KafkaError } from '#protocol';
 import type { Cluster } from './cluster.ts';
 import { type KnownPartition, type KnownTopic, nameOf, type TopicPartition } from './metadata.ts';
@@ -82,9 +82,7 @@ export async function sendToLeaders<T extends TopicPartition, R>(
       const current = leaderIn(topic, item);
       if (current instanceof KafkaError) results.set(item, { error: current });
       else {
-        let requested = byLeader.get(current.leader);
-        if (requested === undefined) byLeader.set(current.leader, (requested = []));
-        requested.push({ item, topic: topic!, current });
+        getOrInsert(byLeader, current.leader, () => []).push({ item, topic: topic!, current });
       }
       const pause = scheduler.pause();
       if (pause !== undefined) await pause;

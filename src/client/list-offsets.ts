@@ -1,3 +1,4 @@
+import { getOrInsert } from '#platform';
 import { errorSentence } from '#protocol';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
 import type { Cluster } from './cluster.ts';
@@ -37,9 +38,11 @@ export function findOffsets(
   return sendToLeaders(cluster, partitions, async (leader, requests) => {
     const byTopic = new Map<string, { partitionIndex: number; currentLeaderEpoch: number; timestamp: bigint }[]>();
     await cluster.clock.scheduler.map(requests, ({ item, topic: { name }, current }) => {
-      let partitions = byTopic.get(name);
-      if (partitions === undefined) byTopic.set(name, (partitions = []));
-      partitions.push({ partitionIndex: item.partition, currentLeaderEpoch: current.leaderEpoch, timestamp: item.timestamp });
+      getOrInsert(byTopic, name, () => []).push({
+        partitionIndex: item.partition,
+        currentLeaderEpoch: current.leaderEpoch,
+        timestamp: item.timestamp,
+      });
     });
     const topics = Array.from(byTopic, ([name, partitions]) => ({ name, partitions }));
     const pending = cluster.send(leader, listOffsets, { replicaId: -1, isolationLevel: isolationLevelCode(isolation), topics });

@@ -1,5 +1,5 @@
 import type { BrokerFaults, ClusterControls } from '#http/cluster-controls.ts';
-import { background, type Logger, Semaphore } from '#platform';
+import { background, getOrInsert, type Logger, Semaphore } from '#platform';
 import type { EmbeddedBroker } from './embedded-broker.ts';
 
 const stoppedStates: ReadonlySet<string> = new Set(['stopped', 'stopping', 'killed', 'failed']);
@@ -31,8 +31,7 @@ export class BrokerControls implements ClusterControls {
     if (state === 'paused') broker.pause();
     else if (state === 'running') broker.resume();
     if (state === undefined) return;
-    const changes = this.#changes.get(id) ?? new Semaphore(1);
-    this.#changes.set(id, changes);
+    const changes = getOrInsert(this.#changes, id, () => new Semaphore(1));
     const change = changes.run(() => (state === 'stopped' ? broker.stop() : broker.start()));
     background(change, this.#log, `change the state of broker ${id} to ${state}`);
   }

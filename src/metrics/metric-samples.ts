@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Telemetry } from '#broker';
-import type { DurationHistogram, Scheduler } from '#platform';
+import { type DurationHistogram, getOrInsert, type Scheduler } from '#platform';
 import type { MetricDefinition } from './definition.ts';
 
 export type LabelValue = string | number;
@@ -75,9 +75,7 @@ export class MetricSamples {
   }
 
   #linesOf(definition: MetricDefinition): Series[] {
-    let lines = this.#lines.get(definition);
-    if (lines === undefined) this.#lines.set(definition, (lines = []));
-    return lines;
+    return getOrInsert(this.#lines, definition, () => []);
   }
 }
 

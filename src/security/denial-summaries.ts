@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '#platform';
+import { type Clock, getOrInsert, type Timer } from '#platform';
 
 const tickMs = 1_000;
 /** While a denial repeats, the time between its summaries doubles up to this number of seconds. */
@@ -80,9 +80,7 @@ export class DenialSummaries {
 
   #usageOf(client: string): { lines: number; omitted: number } {
     const name = this.#clients.size < maxClients || this.#clients.has(client) ? client : otherClients;
-    const usage = this.#clients.get(name) ?? { lines: 0, omitted: 0 };
-    this.#clients.set(name, usage);
-    return usage;
+    return getOrInsert(this.#clients, name, () => ({ lines: 0, omitted: 0 }));
   }
 
   #tick(): void {

@@ -1,6 +1,6 @@
 import type { BrokerChange, MetadataDelta } from '#metadata';
 import { pluralize } from '#notation';
-import { BoundedMap, type Clock, shortText } from '#platform';
+import { BoundedMap, type Clock, getOrInsert, shortText } from '#platform';
 import type { ClusterEvent } from '#protocol/extensions/broker-report.ts';
 
 const maxEvents = 1_000;
@@ -45,8 +45,7 @@ export class EventLog {
       const [from, to] = [before?.leader, partition.leader];
       if (from === undefined || from === to || !(to === nodeId || (to < 0 && isController))) continue;
       const key = `${from} ${to}`;
-      if (!moved.has(key)) moved.set(key, { from, to, partitions: [] });
-      moved.get(key)!.partitions.push(`${topic.name}-${partition.partition}`);
+      getOrInsert(moved, key, () => ({ from, to, partitions: [] })).partitions.push(`${topic.name}-${partition.partition}`);
     }
     for (const { from, to, partitions } of moved.values())
       this.#add({ type: 'leader', broker: to < 0 ? null : to, text: describeLeaderChange(from, to, partitions) });

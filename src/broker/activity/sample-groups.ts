@@ -6,7 +6,7 @@ import { nameOf, type TopicPartition } from '#client/metadata.ts';
 import { startOffsetsOf } from '#client/share/share-offsets.ts';
 import type { GroupSnapshot } from '#coordinators';
 import type { MetadataImage } from '#metadata';
-import { IdMap, ignoreError } from '#platform';
+import { getOrInsert, IdMap, ignoreError } from '#platform';
 import type { PartitionFacts } from '#protocol/extensions/group-history.ts';
 import { listCommittedOffsets } from '../groups/committed-offsets.ts';
 import { type GroupHistories, type GroupSample, maxGroupsWithHistory } from './group-histories.ts';
@@ -101,8 +101,7 @@ function joinRows(committed: readonly Row[], members: readonly GroupMember[], ea
   const rows = new Map(committed.map((row) => [nameOf(row), row]));
   const rowOf = ({ topic, partition }: TopicPartition) => {
     const name = nameOf({ topic, partition });
-    if (!rows.has(name)) rows.set(name, { topic, partition, committedOffset: null });
-    return rows.get(name)!;
+    return getOrInsert(rows, name, () => ({ topic, partition, committedOffset: null }));
   };
   for (const { memberId, clientId, host, partitions } of members)
     for (const place of partitions ?? []) rowOf(place).owner = { memberId, clientId, host: stripLeadingSlash(host) };

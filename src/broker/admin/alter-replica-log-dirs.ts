@@ -1,3 +1,4 @@
+import { getOrInsert } from '#platform';
 import type { ErrorName, ResponseInput } from '#protocol';
 import { alterReplicaLogDirs } from '#protocol/apis/alter-replica-log-dirs.ts';
 import { handler } from '../requests/handler.ts';
@@ -28,8 +29,7 @@ export const handleAlterReplicaLogDirs = handler(
     const results = new Map<string, PartitionResponse[]>();
     for (const { path, topics } of request.dirs) {
       for (const { name, partitions } of topics) {
-        let responses = results.get(name);
-        if (responses === undefined) results.set(name, (responses = []));
+        const responses = getOrInsert(results, name, () => []);
         for (const partitionIndex of partitions)
           responses.push({ partitionIndex, errorCode: validateMove(path, name, partitionIndex, dependencies) });
       }

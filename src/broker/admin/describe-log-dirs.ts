@@ -1,3 +1,4 @@
+import { getOrInsert } from '#platform';
 import type { ResponseInput } from '#protocol';
 import { type DescribeLogDirsRequest, describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
 import type { LocalPartitions, Partition } from '#replication';
@@ -25,8 +26,7 @@ export const handleDescribeLogDirs = handler(
     const isOffline = logDirectory.state === 'offline';
     const topics = new Map<string, TopicResponse & { partitions: TopicResponse['partitions'][number][] }>();
     for (const { log, topic, index } of request.topics === null ? partitions.all() : findReplicas(request.topics, partitions)) {
-      let found = topics.get(topic);
-      if (found === undefined) topics.set(topic, (found = { name: topic, partitions: [] }));
+      const found = getOrInsert(topics, topic, () => ({ name: topic, partitions: [] }));
       found.partitions.push({ partitionIndex: index, partitionSize: BigInt(log.segments.size), offsetLag: 0n, isFutureKey: false });
     }
     return {

@@ -1,5 +1,6 @@
 import { type CoordinatorLog, partitionForKey } from '#coordinators';
 import type { BrokerImage, MetadataImage } from '#metadata';
+import { getOrInsert } from '#platform';
 import { KafkaError } from '#protocol';
 import type { Partition, ReplicaManager } from '#replication';
 import { CoordinatorPartition } from './coordinator-partition.ts';
@@ -110,9 +111,7 @@ export class Coordinators {
   }
 
   #coordinatorLogOf(partition: Partition): CoordinatorPartition {
-    let log = this.#logs.get(partition);
-    if (log === undefined) this.#logs.set(partition, (log = new CoordinatorPartition(partition)));
-    return log;
+    return getOrInsert(this.#logs, partition, () => new CoordinatorPartition(partition));
   }
 }
 

@@ -1,5 +1,5 @@
 import { compileNamePattern, type MetadataImage } from '#metadata';
-import { BoundedMap, type Clock, type Steps } from '#platform';
+import { BoundedMap, type Clock, getOrInsert, type Steps } from '#platform';
 
 type TopicsImage = MetadataImage['topics'];
 
@@ -39,8 +39,7 @@ export class TopicMatcher {
 
   #evaluate(regularExpression: string): Evaluation {
     const topics = this.#topics();
-    let known = this.#evaluations.get(topics);
-    if (known === undefined) this.#evaluations.set(topics, (known = new BoundedMap(maxEvaluations)));
+    const known = getOrInsert(this.#evaluations, topics, () => new BoundedMap(maxEvaluations));
     const existing = known.get(regularExpression);
     if (existing !== undefined) return existing;
     const evaluation = this.#start(regularExpression, topics);

@@ -1,5 +1,6 @@
 import { areAllDirectoriesCordoned, isUnderReplicated, type MetadataImage, type PartitionImage, replicationFactorOf } from '#metadata';
 import { formatBrokerIds } from '#notation';
+import { getOrInsert } from '#platform';
 
 /** Partitions that have the same problem: their number, and the names of the first few. */
 export interface AffectedPartitions {
@@ -37,9 +38,7 @@ export function checkClusterHealth(
     const minimums = new Map<number, number>();
     const minimumOf = (partition: PartitionImage) => {
       const replicationFactor = replicationFactorOf(partition);
-      let minimum = minimums.get(replicationFactor);
-      if (minimum === undefined) minimums.set(replicationFactor, (minimum = minInsyncReplicas(topic.name, partition.partition)));
-      return minimum;
+      return getOrInsert(minimums, replicationFactor, () => minInsyncReplicas(topic.name, partition.partition));
     };
     for (const each of topic.partitions) {
       const { partition, leader, isr, replicas } = each;

@@ -4,6 +4,7 @@ import {
   backoffMs,
   backoffs,
   type Clock,
+  getOrInsert,
   ignoreError,
   isDnsName,
   type Logger,
@@ -103,8 +104,7 @@ export class DeadBrokerDetector {
   isKnownToBeDead(brokerId: number): boolean {
     const { clock, addressOf } = this.#options;
     const now = clock.monotonic();
-    const check = this.#checks.get(brokerId) ?? { startedAt: Number.NEGATIVE_INFINITY, refusedAt: Number.NEGATIVE_INFINITY };
-    this.#checks.set(brokerId, check);
+    const check = getOrInsert(this.#checks, brokerId, () => ({ startedAt: Number.NEGATIVE_INFINITY, refusedAt: Number.NEGATIVE_INFINITY }));
     const address = addressOf(brokerId);
     if (address !== undefined && now - check.startedAt > probeTimeoutMs) {
       check.startedAt = now;

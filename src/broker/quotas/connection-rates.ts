@@ -1,5 +1,5 @@
 import { type EffectiveConfigs, emptyImage, type MetadataImage } from '#metadata';
-import type { Clock } from '#platform';
+import { type Clock, getOrInsert } from '#platform';
 import type { ConnectionDelay } from '#transport';
 import type { Quota } from './quota.ts';
 import type { WindowedRate } from './windowed-rate.ts';
@@ -77,8 +77,7 @@ export class ConnectionRates {
       this.#queues.delete(name);
       return 0;
     }
-    let queue = this.#queues.get(name);
-    if (queue === undefined) this.#queues.set(name, (queue = { rate: this.#options.createRate(), acceptedUntil: now }));
+    const queue = getOrInsert(this.#queues, name, () => ({ rate: this.#options.createRate(), acceptedUntil: now }));
     const startsAt = Math.max(now, queue.acceptedUntil);
     if (startsAt - now > maxQueueMs) return startsAt - now;
     queue.rate.record(1, startsAt);

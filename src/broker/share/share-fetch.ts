@@ -1,5 +1,6 @@
 import type { AcknowledgementBatch } from '#coordinators';
 import type { MetadataImage } from '#metadata';
+import { getOrInsert } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import { type ShareFetchRequest, type ShareFetchResponseInput, shareFetch } from '#protocol/apis/share-fetch.ts';
 import { checkGroupFeature } from '../groups/group-features.ts';
@@ -130,8 +131,7 @@ class FetchedPartitions {
 
   of(target: SessionPartition): FetchedPartition {
     const name = `${target.topicId}:${target.partition}`;
-    let result = this.#results.get(name);
-    if (result === undefined) this.#results.set(name, (result = { target, found: { records: noRecords, acquired: [] } }));
+    const result = getOrInsert(this.#results, name, () => ({ target, found: { records: noRecords, acquired: [] } }));
     return result.found;
   }
 
@@ -154,8 +154,7 @@ class FetchedPartitions {
       const isMoved = [error, acknowledgeError].some((each) => each?.errorName === 'NOT_LEADER_OR_FOLLOWER');
       const currentLeader = (isMoved && currentLeaderOf({ name: '', topicId }, partition, true, dependencies.image())) || noLeader;
       if (currentLeader !== noLeader) leaders.add(currentLeader.leaderId);
-      const responses = byTopic.get(topicId) ?? [];
-      byTopic.set(topicId, responses);
+      const responses = getOrInsert(byTopic, topicId, () => []);
       responses.push({
         partitionIndex: partition,
         errorCode: error?.errorName ?? 'NONE',

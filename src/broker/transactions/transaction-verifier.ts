@@ -1,6 +1,6 @@
 import { partitionForKey } from '#coordinators';
 import type { MetadataImage } from '#metadata';
-import { backoffs, type Clock, type Logger, retry } from '#platform';
+import { backoffs, type Clock, getOrInsert, type Logger, retry } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import type { AddPartitionsToTxnRequestInput, AddPartitionsToTxnResponse } from '#protocol/apis/add-partitions-to-txn.ts';
 import { transactionsTopic } from '../coordination/internal-topics.ts';
@@ -65,9 +65,7 @@ export class TransactionVerifier {
         return;
       }
       if (this.#pending.size === 0) void Promise.resolve().then(() => this.#sendPending());
-      const pending = this.#pending.get(brokerId) ?? [];
-      this.#pending.set(brokerId, pending);
-      pending.push({ check, resolve, reject });
+      getOrInsert(this.#pending, brokerId, () => []).push({ check, resolve, reject });
     });
   }
 

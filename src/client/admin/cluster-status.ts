@@ -1,4 +1,4 @@
-import { formatAddress, isError, NetworkError } from '#platform';
+import { formatAddress, getOrInsert, isError, NetworkError } from '#platform';
 import { asSentence, KafkaError } from '#protocol';
 import { listPartitionReassignments } from '#protocol/apis/list-partition-reassignments.ts';
 import { type Cluster, ClusterWithTimeouts } from '../cluster.ts';
@@ -143,8 +143,7 @@ function countReplicas(topics: MetadataSnapshot['topics']): Map<number, { replic
   for (const { partitions } of topics.values())
     for (const { replicas, leader } of partitions)
       for (const id of replicas) {
-        const load = loads.get(id) ?? { replicas: 0, leaders: 0 };
-        loads.set(id, load);
+        const load = getOrInsert(loads, id, () => ({ replicas: 0, leaders: 0 }));
         load.replicas++;
         if (id === leader) load.leaders++;
       }

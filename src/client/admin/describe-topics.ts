@@ -1,4 +1,5 @@
 import { ascending } from '#notation';
+import { getOrInsert } from '#platform';
 import { type ErrorName, KafkaError } from '#protocol';
 import { type DescribeTopicPartitionsResponse, describeTopicPartitions } from '#protocol/apis/describe-topic-partitions.ts';
 import { type MetadataResponse, metadata } from '#protocol/apis/metadata.ts';
@@ -59,8 +60,7 @@ async function describeInPages(cluster: Cluster, names: readonly string[]): Prom
     });
     for (const { name, topicId, errorCode, partitions } of page.topics) {
       if (name === null || !topicExists(name, errorCode)) continue;
-      const topic = topicsByName.get(name) ?? { name, id: topicId, partitions: [] };
-      topicsByName.set(name, topic);
+      const topic = getOrInsert(topicsByName, name, () => ({ name, id: topicId, partitions: [] }));
       topic.partitions.push(
         ...partitions.map((partition) => ({
           ...toDescribedPartition(partition),

@@ -1,4 +1,4 @@
-import { UnavailableError } from '#platform';
+import { getOrInsert, UnavailableError } from '#platform';
 import type { LogRecord } from '#protocol';
 import { mergeTypes, type ParsedSchema, type RecordPart, type ValueType } from '#schemas';
 import { decodeRecord, type RecordSchemas } from '../schemas/decode-record.ts';
@@ -53,8 +53,8 @@ export class ExportSchemas {
   }
 
   #typeOf(schema: ParsedSchema, message: string | undefined): ValueType | undefined {
-    const types = this.#types.get(schema) ?? new Map<string | undefined, ValueType | undefined>();
-    if (!types.has(message)) this.#types.set(schema, types.set(message, schema.valueType(message)));
+    const types = getOrInsert(this.#types, schema, () => new Map());
+    if (!types.has(message)) types.set(message, schema.valueType(message));
     return types.get(message);
   }
 }

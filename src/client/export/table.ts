@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
 import type { DecodedPart } from '#notation';
+import { getOrInsert } from '#platform';
 import type { LogRecord } from '#protocol';
 import { formatPath, mergeTypes, PayloadError, parsePayloadJson, type ValueType } from '#schemas';
 import { type Cell, type StructCell, toCell, toColumnType, type ValuePath } from './cells.ts';
@@ -143,8 +144,7 @@ class PartColumn {
   #covers(type: ValueType | undefined): boolean {
     const merged = this.#merged;
     if (type === undefined || merged === undefined) return false;
-    if (!this.#isCovered.has(type)) this.#isCovered.set(type, isDeepStrictEqual(mergeTypes(merged, type), merged));
-    return this.#isCovered.get(type)!;
+    return getOrInsert(this.#isCovered, type, () => isDeepStrictEqual(mergeTypes(merged, type), merged));
   }
 }
 

@@ -1,3 +1,4 @@
+import { getOrInsert } from '#platform';
 import { type Cluster, ClusterWithTimeouts } from '../cluster.ts';
 import { earliestTimestamp, findOffsets, type Isolation, latestTimestamp } from '../list-offsets.ts';
 import { nameOf, type TopicPartition } from '../metadata.ts';
@@ -130,9 +131,7 @@ async function fetchLogEndOffsets(cluster: Cluster, places: readonly TopicPartit
   const distinct: TopicPartition[] = [];
   const indexOfPlace = await clock.scheduler.map(places, (place) => {
     const name = nameOf(place);
-    let index = indexes.get(name);
-    if (index === undefined) indexes.set(name, (index = distinct.push(place) - 1));
-    return index;
+    return getOrInsert(indexes, name, () => distinct.push(place) - 1);
   });
   const impatient = new ClusterWithTimeouts(cluster, Math.min(cluster.retryTimeoutMs, findLeadersMs), 'unchanged');
   const find = async (timestamp: bigint, isolation?: Isolation, isWanted = (_index: number) => true) => {

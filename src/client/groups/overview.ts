@@ -1,3 +1,4 @@
+import { getOrInsert } from '#platform';
 import type { Cluster } from '../cluster.ts';
 import type { Diagnosis } from '../diagnosis/diagnose-groups.ts';
 import type { GroupPosition } from '../diagnosis/facts.ts';
@@ -49,8 +50,7 @@ async function listGroupOffsets(cluster: Cluster, { groupId, type, members }: De
   for (const member of members) {
     for (const { topic, partition } of member.partitions ?? []) {
       const name = nameOf({ topic, partition });
-      let row = rows.get(name);
-      if (row === undefined) rows.set(name, (row = { topic, partition, offset: null, metadata: null, lag: undefined, member: null }));
+      const row = getOrInsert(rows, name, () => ({ topic, partition, offset: null, metadata: null, lag: undefined, member: null }));
       if (type !== 'share') row.member = member;
       const pause = scheduler.pause();
       if (pause !== undefined) await pause;

@@ -1,4 +1,4 @@
-import type { Steps } from '#platform';
+import { getOrInsert, type Steps } from '#platform';
 import { type ErrorName, zeroUuid } from '#protocol';
 import type { CommittedOffset, GroupOffsetStore } from './offsets.ts';
 
@@ -63,8 +63,7 @@ export function* fetchAllOffsets(
   for (const key of offsets.keys(group)) {
     yield;
     const { topic: name, partition } = key;
-    let topic = byTopic.get(name);
-    if (topic === undefined) byTopic.set(name, (topic = { name, topicId: idOf(name), partitions: [] }));
+    const topic = getOrInsert(byTopic, name, () => ({ name, topicId: idOf(name), partitions: [] }));
     const { topicId } = topic;
     const isOfTopic = (offset: CommittedOffset) => offset.topicId === zeroUuid || offset.topicId === topicId;
     if (requireStable && offsets.isUnstable(group, name, partition)) {

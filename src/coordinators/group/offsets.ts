@@ -1,4 +1,4 @@
-import { IdMap, IdSet } from '#platform';
+import { getOrInsert, IdMap, IdSet } from '#platform';
 import { zeroUuid } from '#protocol';
 import type { OffsetCommitValueInput } from '#protocol/stored/offsets.ts';
 import type { EndTransactionMarker, RecordPosition, StateSize } from '../runtime/index.ts';
@@ -135,9 +135,7 @@ export class GroupOffsetStore {
     }
     this.#size.add(bytesOf(committed) - bytesOf(pending.byProducer.get(producerId)));
     pending.byProducer.set(producerId, committed);
-    let partitions = this.#openTransactions.get(producerId);
-    if (partitions === undefined) this.#openTransactions.set(producerId, (partitions = new Set()));
-    partitions.add(pending);
+    getOrInsert(this.#openTransactions, producerId, () => new Set()).add(pending);
   }
 
   #deletePending({ group, topic, partition }: OffsetKey): void {
@@ -165,10 +163,8 @@ class OffsetMap<Value> {
   }
 
   set(group: string, topic: string, partition: number, value: Value): void {
-    let topics = this.byGroup.get(group);
-    if (topics === undefined) this.byGroup.set(group, (topics = new Map()));
-    let partitions = topics.get(topic);
-    if (partitions === undefined) topics.set(topic, (partitions = new Map()));
+    const topics = getOrInsert(this.byGroup, group, () => new Map());
+    const partitions = getOrInsert(topics, topic, () => new Map());
     partitions.set(partition, value);
   }
 

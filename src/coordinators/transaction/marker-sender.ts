@@ -1,4 +1,4 @@
-import { backoffMs, backoffs, type Clock, IdMap, type Logger, type Timer } from '#platform';
+import { backoffMs, backoffs, type Clock, getOrInsert, IdMap, type Logger, type Timer } from '#platform';
 import type { ErrorName } from '#protocol';
 import type { WriteTxnMarkersRequestInput, WriteTxnMarkersResponse } from '#protocol/apis/write-txn-markers.ts';
 import type { MarkersToWrite } from './decision.ts';
@@ -103,9 +103,7 @@ export class MarkerSender {
       if (leader === undefined) this.#markWritten(marker);
       else if (leader === -1) this.#retryLater(marker);
       else {
-        const waiting = this.#waiting.get(leader);
-        if (waiting === undefined) this.#waiting.set(leader, [marker]);
-        else waiting.push(marker);
+        getOrInsert(this.#waiting, leader, () => []).push(marker);
         brokers.add(leader);
       }
     }

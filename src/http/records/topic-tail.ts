@@ -9,7 +9,7 @@ import {
   type ReadOutcome,
   refreshLeaders,
 } from '#client';
-import type { Scheduler, Timer } from '#platform';
+import { getOrInsert, type Scheduler, type Timer } from '#platform';
 import type { MemoryAccount } from '#transport';
 import { TopicBatch } from './topic-batch.ts';
 
@@ -47,11 +47,11 @@ export class TopicTails {
   /** Returns the tail of a topic. Call {@link TopicTail.leave} when it is no longer needed. */
   join(topic: KnownTopic): TopicTail {
     const key = `${topic.id} ${topic.name}`;
-    let tail = this.#tails.get(key);
-    if (tail === undefined) {
-      tail = new TopicTail({ ...this.#options, scheduler: this.scheduler, topic, onStopped: () => this.#tails.delete(key) });
-      this.#tails.set(key, tail);
-    }
+    const tail = getOrInsert(
+      this.#tails,
+      key,
+      () => new TopicTail({ ...this.#options, scheduler: this.scheduler, topic, onStopped: () => this.#tails.delete(key) }),
+    );
     tail.join();
     return tail;
   }

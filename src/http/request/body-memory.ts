@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import { type Clock, queueMicrotask, Semaphore } from '#platform';
+import { type Clock, getOrInsert, queueMicrotask, Semaphore } from '#platform';
 import { MemoryAccount } from '#transport';
 import { HttpProblem } from '../errors/problem.ts';
 import { slicesOf } from '../json.ts';
@@ -164,8 +164,7 @@ class OwnerShares {
   #open(request: FastifyRequest): { readonly account: MemoryAccount; readonly close: () => void } {
     const owner = ownerOf(request);
     const limitBytes = this.#memory.limitBytes * (owner === undefined ? shares.withoutLogin : shares.ofUser);
-    const share = this.#shares.get(owner) ?? { account: new MemoryAccount(limitBytes), users: 0 };
-    this.#shares.set(owner, share);
+    const share = getOrInsert(this.#shares, owner, () => ({ account: new MemoryAccount(limitBytes), users: 0 }));
     share.users++;
     return { account: share.account, close: () => void (--share.users === 0 && this.#shares.delete(owner)) };
   }

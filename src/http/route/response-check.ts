@@ -1,6 +1,7 @@
 import { Ajv, type ValidateFunction } from 'ajv';
 import type { FastifyInstance } from 'fastify';
 import type { TSchema } from 'typebox';
+import { getOrInsert } from '#platform';
 import { ProblemDetails } from '../errors/problem-format.ts';
 import { closeObjects } from './json-schema.ts';
 import type { Route } from './route.ts';
@@ -23,8 +24,7 @@ export function checkResponses(application: FastifyInstance): void {
       done();
       return;
     }
-    let validate = compiled.get(schema);
-    if (validate === undefined) compiled.set(schema, (validate = ajv.compile(closeObjects(schema))));
+    const validate = getOrInsert(compiled, schema, () => ajv.compile(closeObjects(schema)));
     if (validate(JSON.parse(payload.toString()))) done();
     else done(new Error(`the response of ${route?.id} does not match its schema: ${ajv.errorsText(validate.errors)} in ${payload}`));
   });

@@ -1,6 +1,7 @@
 import { Ajv, type ErrorObject, type KeywordDefinition, type SchemaValidateFunction, type ValidateFunction } from 'ajv';
 import type { FastifyRequest } from 'fastify';
 import Type, { type TSchema } from 'typebox';
+import { getOrInsert } from '#platform';
 import { type ErrorName, truncateText } from '#protocol';
 import { httpProblemOfErrorCode } from '../errors/problem.ts';
 import { type Api, v1Api } from './apis.ts';
@@ -46,12 +47,10 @@ export class InputValidator {
   }
 
   #check(schema: TSchema, value: unknown, where: Where, ignoresUnknownKeys: boolean): unknown {
-    let validate = this.#compiled.get(schema);
-    if (validate === undefined) {
+    const validate = getOrInsert(this.#compiled, schema, () => {
       const ajv = where === 'body' ? this.#bodies : this.#parameters;
-      validate = ajv.compile(mapSchemas(ignoresUnknownKeys ? schema : closeObjects(schema), limitNumber));
-      this.#compiled.set(schema, validate);
-    }
+      return ajv.compile(mapSchemas(ignoresUnknownKeys ? schema : closeObjects(schema), limitNumber));
+    });
     if (validate(value)) return value;
     const error = mostSpecificError(validate.errors!);
     // The errors contain the value. Without this, the validator would keep the last invalid body of each route in memory.

@@ -1,6 +1,8 @@
 /** Bounds the memory of decoded records. A few bytes can decode to 8 MiB, and the size is known only afterwards. */
+
 import type { ServerResponse } from 'node:http';
 import type { ResultMemory } from '#client';
+import { getOrInsert } from '#platform';
 import { schemaLimits } from '#schemas/model/limits.ts';
 import type { MemoryAccount } from '#transport';
 import { HttpProblem } from '../errors/problem.ts';
@@ -98,8 +100,7 @@ export class DecodedMemory {
   }
 
   #userOf({ user: name }: DecodedResults): User {
-    if (!this.#users.has(name)) this.#users.set(name, { held: new Map(), bytes: 0, isDecoding: false });
-    return this.#users.get(name)!;
+    return getOrInsert(this.#users, name, () => ({ held: new Map(), bytes: 0, isDecoding: false }));
   }
 }
 

@@ -1,5 +1,5 @@
 import type { HttpLatency, HttpLatencySource } from '#metrics';
-import { DurationHistogram } from '#platform';
+import { DurationHistogram, getOrInsert } from '#platform';
 
 /**
  * Latency histograms of HTTP requests, by method, route pattern and status. Uses the route pattern instead of the path, because each new
@@ -10,8 +10,7 @@ export class HttpLatencies implements HttpLatencySource {
 
   observe(method: string, route: string, status: number, durationMs: number): void {
     const key = `${method} ${status} ${route}`;
-    let entry = this.#times.get(key);
-    if (entry === undefined) this.#times.set(key, (entry = { method, route, status, times: new DurationHistogram() }));
+    const entry = getOrInsert(this.#times, key, () => ({ method, route, status, times: new DurationHistogram() }));
     entry.times.observe(durationMs);
   }
 

@@ -1,5 +1,6 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { getOrInsert } from '#platform';
 import type { MemoryAccount } from '#transport';
 import { rememberOrder } from '../request/connection-order.ts';
 import { onResponseEnd } from '../request/response-end.ts';
@@ -33,8 +34,7 @@ export class PipelinedRequests {
 
   readonly handle: RequestListener = (request, response) => {
     const { socket } = request;
-    let connection = this.#connections.get(socket);
-    if (connection === undefined) this.#connections.set(socket, (connection = this.#track(socket)));
+    const connection = getOrInsert(this.#connections, socket, () => this.#track(socket));
     connection.lastUrl = request.url ?? '';
     if (connection.lastResponse !== undefined) rememberOrder(request, connection.lastResponse);
     connection.lastResponse = response;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Random, Steps } from '#platform';
+import { getOrInsert, type Random, type Steps } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { EffectiveConfigs } from '../configs/effective-configs.ts';
 import type { MetadataDelta } from '../image/delta.ts';
@@ -181,8 +181,6 @@ export class Controller implements ControllerState {
   addCollisionKey(name: string): void {
     if (!canCollide(name) && !this.settings.nameRules.ignoresCase) return;
     const key = this.#collisionKeyOf(name);
-    const names = this.#collisions.get(key);
-    if (names === undefined) this.#collisions.set(key, new Set([name]));
-    else names.add(name);
+    getOrInsert(this.#collisions, key, () => new Set()).add(name);
   }
 }

@@ -1,5 +1,5 @@
 /** The planner's working copy of a layout. It keeps the load of each broker up to date, and can undo changes. */
-import type { Steps } from '#platform';
+import { getOrInsert, type Steps } from '#platform';
 import type { BrokerLayout, Layout, PartitionLayout } from './layout.ts';
 
 /** A broker that is not retiring. */
@@ -77,8 +77,10 @@ export class Draft {
     const byId = new Map(draft.brokers.map((broker) => [broker.id, broker]));
     const topics = new Map<string, TopicCounts>();
     for (const partitionLayout of layout.partitions) {
-      const topic = topics.get(partitionLayout.topic) ?? { replicas: draft.brokers.map(() => 0), leaders: draft.brokers.map(() => 0) };
-      topics.set(partitionLayout.topic, topic);
+      const topic = getOrInsert(topics, partitionLayout.topic, () => ({
+        replicas: draft.brokers.map(() => 0),
+        leaders: draft.brokers.map(() => 0),
+      }));
       const replicas = partitionLayout.replicas.map((id) => byId.get(id)).filter((broker) => broker !== undefined);
       const partition = { layout: partitionLayout, topic, replicas: [] };
       draft.partitions.push(partition);

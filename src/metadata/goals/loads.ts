@@ -1,4 +1,5 @@
 /** Cheap measures of a layout, for reports and warnings. Each takes one pass over the partitions. */
+import { getOrInsert } from '#platform';
 import type { BrokerLayout, Layout, Move } from './layout.ts';
 
 export interface BrokerLoad {
@@ -16,8 +17,7 @@ export function brokerLoads(layout: Layout, moves: readonly Move[] = []): Map<nu
   const loads = new Map(layout.brokers.map(({ id }): [number, BrokerLoad] => [id, { replicas: 0, leaders: 0, bytes: 0 }]));
   const add = (replicas: readonly number[], bytes: number, sign: 1 | -1) => {
     for (const id of replicas) {
-      if (!loads.has(id)) loads.set(id, { replicas: 0, leaders: 0, bytes: 0 });
-      const load = loads.get(id)!;
+      const load = getOrInsert(loads, id, () => ({ replicas: 0, leaders: 0, bytes: 0 }));
       load.replicas += sign;
       load.bytes += sign * bytes;
       if (id === replicas[0]) load.leaders += sign;

@@ -1,5 +1,5 @@
 /** Spreads replicas and preferred leaders with augmenting paths: a broker passes one on to the next, until one with too few gets it. */
-import type { Steps } from '#platform';
+import { getOrInsert, type Steps } from '#platform';
 import { addedCopies, canMove, type Draft, type DraftBroker, type DraftPartition, lowest, topicSkew } from './draft.ts';
 
 /** A way to pass one replica or one preferred leader from a broker to another. */
@@ -164,7 +164,6 @@ class Paths {
   }
 
   #deadEndsOf(from: DraftBroker): Set<DraftBroker> {
-    if (!this.#deadEnds.has(from)) this.#deadEnds.set(from, new Set());
-    return this.#deadEnds.get(from)!;
+    return getOrInsert(this.#deadEnds, from, () => new Set());
   }
 }

@@ -1,3 +1,4 @@
+import { getOrInsert } from '#platform';
 import { defineCounter, defineGauge } from '../definition.ts';
 import type { Collector, MetricFamily, ScrapeContext, Series } from '../metric-samples.ts';
 
@@ -33,14 +34,10 @@ async function collectClientMetrics({ telemetry, samples, maxSeries, scheduler }
     clients++;
     const own = { client_id: connection.requests?.clientId ?? '', client_instance_id: reported.clientInstanceId };
     for (const { name: fullName, attributes, value, isSum } of reported.metrics) {
-      const type = isSum ? 'counter' : 'gauge';
+      const type: 'counter' | 'gauge' = isSum ? 'counter' : 'gauge';
       const name = toPrometheusName(fullName) + (isSum && !fullName.endsWith('.total') ? '_total' : '');
       if (!name.startsWith(clientPrefix)) continue;
-      let family = families.get(name);
-      if (family === undefined) {
-        family = { definition: { name, type, help: `Client metric ${fullName}.` }, lines: [] };
-        families.set(name, family);
-      }
+      const family = getOrInsert(families, name, () => ({ definition: { name, type, help: `Client metric ${fullName}.` }, lines: [] }));
       if (family.definition.type !== type || family.lines.length >= maxSeries) continue;
       const labels = Object.entries(attributes).map(([label, text]) => [toPrometheusName(label), text]);
       family.lines.push({ labels: { ...Object.fromEntries(labels), ...own }, value });

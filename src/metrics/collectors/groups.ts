@@ -1,6 +1,6 @@
 import { type CommittedPartition, listCommittedOffsets } from '#broker';
 import { type Cluster, type Lag, lagOf, UnreadRecordCache } from '#client';
-import { IdMap, idKey, ignoreError, resultWithin } from '#platform';
+import { getOrInsert, IdMap, idKey, ignoreError, resultWithin } from '#platform';
 import { defineGauge } from '../definition.ts';
 import type { Collector, ScrapeContext } from '../metric-samples.ts';
 
@@ -77,9 +77,7 @@ function groupByGroupAndTopic(committed: readonly CommittedPartition[]): Map<str
   for (const [index, { group, topic }] of committed.entries()) {
     // Separate the topic and the group by a space, because topic names contain no spaces.
     const key = `${topic} ${idKey(group)}`;
-    const found = sums.get(key);
-    if (found === undefined) sums.set(key, [index]);
-    else found.push(index);
+    getOrInsert(sums, key, () => []).push(index);
   }
   return sums;
 }

@@ -1,4 +1,5 @@
 import type { RequestLatency } from '#broker';
+import { getOrInsert } from '#platform';
 import { defineCounter, defineHistogram, defineSummary } from '../definition.ts';
 import type { Collector, ScrapeContext } from '../metric-samples.ts';
 import { RecentDurations } from '../recent.ts';
@@ -43,10 +44,11 @@ const requestsWithQueueTimes: ReadonlySet<string> = new Set(['Produce', 'Fetch',
 export function requestCollector(): Collector {
   const recent = new Map<string, Record<'total' | 'local' | 'remote', RecentDurations>>();
   const recentDurationsOf = (request: string) => {
-    let found = recent.get(request);
-    if (found === undefined)
-      recent.set(request, (found = { total: new RecentDurations(), local: new RecentDurations(), remote: new RecentDurations() }));
-    return found;
+    return getOrInsert(recent, request, () => ({
+      total: new RecentDurations(),
+      local: new RecentDurations(),
+      remote: new RecentDurations(),
+    }));
   };
   return {
     title: 'Requests',

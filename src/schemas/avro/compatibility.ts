@@ -1,5 +1,5 @@
 /** Schema resolution, with the verdicts and rule names of `SchemaCompatibility` in Apache Avro 1.12. */
-import type { Steps } from '#platform';
+import { getOrInsert, type Steps } from '#platform';
 import type { Incompatibility } from '../model/format.ts';
 import { schemaLimits } from '../model/limits.ts';
 import {
@@ -90,10 +90,8 @@ class Checker {
     const byName = new Map<string, NamedType[]>();
     for (const branch of branches.filter(isNamed)) {
       this.work += 1 + branch.aliases.length;
-      for (const name of [branch.name, ...branch.aliases.map((alias) => alias.slice(alias.lastIndexOf('.') + 1))]) {
-        if (!byName.has(name)) byName.set(name, []);
-        byName.get(name)!.push(branch);
-      }
+      for (const name of [branch.name, ...branch.aliases.map((alias) => alias.slice(alias.lastIndexOf('.') + 1))])
+        getOrInsert(byName, name, () => []).push(branch);
     }
     return { unnamed: branches.filter((branch) => !isNamed(branch)), byName };
   });
@@ -118,8 +116,7 @@ class Checker {
     if ('items' in reader && 'items' in writer) return yield { reader: reader.items, writer: writer.items, path };
     if (!isNamed(reader) || !isNamed(writer)) return compatible;
 
-    const results = this.#results.get(reader) ?? new Map<NamedType, Problems>();
-    this.#results.set(reader, results);
+    const results = getOrInsert(this.#results, reader, () => new Map());
     let problems = results.get(writer);
     if (problems !== undefined) return problems;
     // Inside itself, a recursive pair counts as compatible.

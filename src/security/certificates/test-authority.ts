@@ -1,3 +1,4 @@
+import { getOrInsert } from '#platform';
 import { createKey, type KeyPair } from './keys.ts';
 
 /** A certificate authority in memory. Test clusters use it, so that no certificate or key is ever written to disk. */
@@ -27,9 +28,7 @@ export class TestAuthority {
    */
   issueForBrokers(hosts: readonly string[]): Promise<KeyPair> {
     const key = hosts.join();
-    const issued = this.#brokerCertificates.get(key) ?? this.#issueForBrokers(hosts);
-    this.#brokerCertificates.set(key, issued);
-    return issued;
+    return getOrInsert(this.#brokerCertificates, key, () => this.#issueForBrokers(hosts));
   }
 
   /** Issues a certificate with the name `CN=user`. */

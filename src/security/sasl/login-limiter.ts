@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { BoundedMap, type Clock, type Timer } from '#platform';
+import { BoundedMap, type Clock, getOrInsert, type Timer } from '#platform';
 import { KafkaError } from '#protocol';
 
 /** Number of wrong passwords that cause no delay. */
@@ -80,12 +80,7 @@ export class LoginLimiter {
 
   #queueOf(user: string, source: string): LoginQueue {
     const key = keyOf(user, source);
-    let queue = this.#queues.get(key);
-    if (queue === undefined) {
-      queue = new LoginQueue(this.#clock, () => this.#queues.delete(key));
-      this.#queues.set(key, queue);
-    }
-    return queue;
+    return getOrInsert(this.#queues, key, () => new LoginQueue(this.#clock, () => this.#queues.delete(key)));
   }
 }
 

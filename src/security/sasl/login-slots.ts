@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import type { Clock, Timer } from '#platform';
+import { type Clock, getOrInsert, type Timer } from '#platform';
 import { type LoginAttempt, TooManyLoginsError } from './login-limiter.ts';
 
 /** Maximum wait for a slot. Together with the wait in `LoginLimiter`, it is below the login timeout of 10 s. */
@@ -59,8 +59,8 @@ export class LoginSlots {
         reject(new TooManyLoginsError());
       });
       const waiter = { timeout, start };
-      const users = this.#waiting.get(source) ?? new Map<string, Set<Waiter>>();
-      this.#waiting.set(source, users.set(user, (users.get(user) ?? new Set<Waiter>()).add(waiter)));
+      const users = getOrInsert(this.#waiting, source, () => new Map());
+      getOrInsert(users, user, () => new Set()).add(waiter);
     });
   }
 

@@ -1,4 +1,5 @@
 import { emptyImage, type ScramCredentialsImage } from '#metadata';
+import { getOrInsert } from '#platform';
 import { type ClientConnection, type LiveLogin, permanentLogin } from '#transport';
 import type { VerifiedUser } from './sasl-server.ts';
 
@@ -18,11 +19,7 @@ export class PasswordSessions {
       return true;
     }
     if (!this.#isValid(name, storedKey)) return false;
-    let connections = this.#byUser.get(name);
-    if (connections === undefined) {
-      connections = new Map();
-      this.#byUser.set(name, connections);
-    }
+    const connections = getOrInsert(this.#byUser, name, () => new Map());
     const isRenewal = connections.has(connection);
     connections.set(connection, storedKey);
     if (!isRenewal) connection.onClose(() => this.#remove(connection, name));

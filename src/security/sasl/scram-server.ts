@@ -1,5 +1,5 @@
 import { isSharedPassword, markAsSharedPassword, type ScramCredential, type ScramCredentialsImage, type ScramMechanism } from '#metadata';
-import type { Random } from '#platform';
+import { getOrInsert, type Random } from '#platform';
 import { invalidCredentials, type LoginLimits, loginError, type SaslServer, type SaslStep, userPrincipal } from './sasl-server.ts';
 import { type ClientFirstMessage, parseClientFinal, parseClientFirst } from './scram-messages.ts';
 import { isClientProof, sign } from './scram-proof.ts';
@@ -95,11 +95,11 @@ const noCredential: ScramCredential = { salt: Buffer.alloc(24), iterations: 4096
  * out that the user is unknown. The key of this user is the secret from which the salt is computed, so that all brokers send the same salt.
  */
 function createFakeCredential(user: string, mechanism: ScramMechanism, credentials: ScramCredentialsImage) {
-  let example = examples.get(credentials);
-  if (example === undefined) {
-    example = [...(credentials.of(credentials.users()[0] ?? '')?.values() ?? [])][0] ?? noCredential;
-    examples.set(credentials, example);
-  }
+  const example = getOrInsert(
+    examples,
+    credentials,
+    () => [...(credentials.of(credentials.users()[0] ?? '')?.values() ?? [])][0] ?? noCredential,
+  );
   const { salt, iterations, serverKey } = example;
   const random = sign(mechanism, serverKey, user);
   if (isSharedPassword(example)) return { salt: markAsSharedPassword(random).subarray(0, salt.length), iterations };

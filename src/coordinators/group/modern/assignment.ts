@@ -1,3 +1,4 @@
+import { getOrInsert } from '#platform';
 import type { TopicsImage } from '../decision-builder.ts';
 
 /** Assigned partitions, as a set of partition numbers for each topic id. Topics without assigned partitions are omitted. */
@@ -64,20 +65,14 @@ export function filterPartitions(assignment: Assignment, keeps: (topicId: string
   const kept = new Map<string, Set<number>>();
   for (const [topicId, partition] of eachPartition(assignment)) {
     if (!keeps(topicId, partition)) continue;
-    const known = kept.get(topicId);
-    if (known === undefined) kept.set(topicId, new Set([partition]));
-    else known.add(partition);
+    getOrInsert(kept, topicId, () => new Set()).add(partition);
   }
   return kept;
 }
 
 export function mergeAssignments(a: Assignment, b: Assignment): Assignment {
   const all = new Map([...a].map(([topicId, partitions]) => [topicId, new Set(partitions)]));
-  for (const [topicId, partition] of eachPartition(b)) {
-    const known = all.get(topicId);
-    if (known === undefined) all.set(topicId, new Set([partition]));
-    else known.add(partition);
-  }
+  for (const [topicId, partition] of eachPartition(b)) getOrInsert(all, topicId, () => new Set()).add(partition);
   return all;
 }
 

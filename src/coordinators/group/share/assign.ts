@@ -1,4 +1,4 @@
-import { IdMap, type Steps } from '#platform';
+import { getOrInsert, IdMap, type Steps } from '#platform';
 import type { Assignment } from '../modern/assignment.ts';
 
 interface AssignableMember {
@@ -21,20 +21,13 @@ export function* assignSharePartitions(
   const membersOfPartition = new Map<string, number>();
   const assign = (memberId: string, topicId: string, partition: number) => {
     const topics = assigned.get(memberId)!;
-    const partitions = topics.get(topicId);
-    if (partitions === undefined) topics.set(topicId, new Set([partition]));
-    else partitions.add(partition);
+    getOrInsert(topics, topicId, () => new Set()).add(partition);
     partitionsOfMember.set(memberId, (partitionsOfMember.get(memberId) ?? 0) + 1);
     const name = `${topicId}:${partition}`;
     membersOfPartition.set(name, (membersOfPartition.get(name) ?? 0) + 1);
   };
   const subscribers = new Map<string, string[]>();
-  for (const { memberId, topicIds } of sorted)
-    for (const topicId of topicIds) {
-      const known = subscribers.get(topicId);
-      if (known === undefined) subscribers.set(topicId, [memberId]);
-      else known.push(memberId);
-    }
+  for (const { memberId, topicIds } of sorted) for (const topicId of topicIds) getOrInsert(subscribers, topicId, () => []).push(memberId);
   for (const [topicId, memberIds] of subscribers)
     for (const partition of partitionsOf(topicId)) {
       assign(

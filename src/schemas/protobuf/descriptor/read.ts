@@ -1,5 +1,5 @@
 /** Reads a FileDescriptorProto. The field numbers are those of google/protobuf/descriptor.proto. */
-import type { Steps } from '#platform';
+import { getOrInsert, type Steps } from '#platform';
 import { quote } from '../../json-text/index.ts';
 import { invalidSchema } from '../../model/errors.ts';
 import {
@@ -138,9 +138,7 @@ class DescriptorReader {
       const wireType = tag & 7;
       if (wireType !== wireTypes.varint && wireType !== wireTypes.length) fail(`field ${tag >>> 3} has the wrong wire type`);
       const value = wireType === wireTypes.varint ? reader.varint() | 0 : reader.lengthAndBytes();
-      const values = fields.values.get(tag >>> 3);
-      if (values === undefined) fields.values.set(tag >>> 3, [value]);
-      else values.push(value);
+      getOrInsert(fields.values, tag >>> 3, () => []).push(value);
     }
   }
 

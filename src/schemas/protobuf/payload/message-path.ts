@@ -1,4 +1,5 @@
 /** The path of the message type at the start of a payload: a count and the indexes, as zigzag varints. A zero means the first message. */
+import { getOrInsert } from '#platform';
 import type { Message, ProtoFile } from '../definitions.ts';
 import { protobufLimits } from '../limits.ts';
 import { readZigzag } from './scalars.ts';
@@ -38,8 +39,7 @@ function readIndex(reader: Reader): number {
 /** Most serializers count map entries, as the descriptor does. @confluentinc/schemaregistry does not, so its index can hit an entry. */
 function messageAt(messages: readonly Message[], index: number): Message | undefined {
   if (!messages[index]?.owner?.isMap) return messages[index];
-  if (!withoutEntries.has(messages)) withoutEntries.set(messages, messages.filter(isRecordType));
-  return withoutEntries.get(messages)![index];
+  return getOrInsert(withoutEntries, messages, () => messages.filter(isRecordType))[index];
 }
 
 const withoutEntries = new WeakMap<readonly Message[], readonly Message[]>();

@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import { getOrInsert } from '#platform';
 import { Mismatch, Reader, toPayloadError, wireTypes } from './wire.ts';
 
 /** Deeper messages are shown as bytes. Each level reads its bytes again. */
@@ -24,11 +25,8 @@ export const unknownSchema = { type: 'PROTOBUF', decode: decodeWithoutSchema } a
 
 function messageToJson(reader: Reader, group: number, depth: number): string {
   const fields = new Map<number, string[]>();
-  for (let tag = reader.tag(group); tag !== 0; tag = reader.tag(group)) {
-    const values = fields.get(tag >>> 3) ?? [];
-    fields.set(tag >>> 3, values);
-    values.push(valueToJson(reader, tag, depth));
-  }
+  for (let tag = reader.tag(group); tag !== 0; tag = reader.tag(group))
+    getOrInsert(fields, tag >>> 3, () => []).push(valueToJson(reader, tag, depth));
   return `{${Array.from(fields, ([number, values]) => `"${number}":${values.length === 1 ? values[0] : `[${values}]`}`)}}`;
 }
 

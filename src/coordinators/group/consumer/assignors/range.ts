@@ -1,4 +1,4 @@
-import { IdMap } from '#platform';
+import { getOrInsert, IdMap } from '#platform';
 import { type Assignor, type AssignorMember, compareByInstanceAndMemberId } from './assignor.ts';
 
 /**
@@ -12,9 +12,7 @@ export const rangeAssignor: Assignor = {
     const subscribersByTopic = new Map<string, AssignorMember[]>();
     for (const member of [...members].sort(compareByInstanceAndMemberId)) {
       for (const topicId of member.topicIds) {
-        const subscribers = subscribersByTopic.get(topicId);
-        if (subscribers === undefined) subscribersByTopic.set(topicId, [member]);
-        else subscribers.push(member);
+        getOrInsert(subscribersByTopic, topicId, () => []).push(member);
         yield;
       }
     }

@@ -1,3 +1,4 @@
+import { getOrInsert } from '#platform';
 import type { AssignorMember } from './assignor.ts';
 
 /** Members with the same subscription, grouped by their number of partitions. */
@@ -38,11 +39,7 @@ export class SubscriberPools {
       let pool = this.#bySubscription.get(topicIds);
       if (pool === undefined) {
         this.#bySubscription.set(topicIds, (pool = new Pool()));
-        for (const topicId of topicIds) {
-          const pools = this.#byTopic.get(topicId);
-          if (pools === undefined) this.#byTopic.set(topicId, [pool]);
-          else pools.push(pool);
-        }
+        for (const topicId of topicIds) getOrInsert(this.#byTopic, topicId, () => []).push(pool);
       }
       pool.add(member);
     }

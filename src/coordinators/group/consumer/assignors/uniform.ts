@@ -1,4 +1,4 @@
-import { IdMap, type Steps } from '#platform';
+import { getOrInsert, IdMap, type Steps } from '#platform';
 import { eachPartition } from '../../modern/assignment.ts';
 import { type Assignor, compareByInstanceAndMemberId } from './assignor.ts';
 import { type MemberLoad, SubscriberPools } from './subscriber-pools.ts';
@@ -29,9 +29,7 @@ export const uniformAssignor: Assignor = {
     for (const { member, partitions } of loads) {
       const assignment = new Map<string, Set<number>>();
       for (const [topicId, partition] of partitions) {
-        const known = assignment.get(topicId);
-        if (known === undefined) assignment.set(topicId, new Set([partition]));
-        else known.add(partition);
+        getOrInsert(assignment, topicId, () => new Set()).add(partition);
         yield;
       }
       assigned.set(member.memberId, assignment);

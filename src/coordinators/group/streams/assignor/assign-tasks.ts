@@ -1,4 +1,4 @@
-import { IdMap, type Steps } from '#platform';
+import { getOrInsert, IdMap, type Steps } from '#platform';
 import { type Assignment, eachPartition } from '../../modern/assignment.ts';
 import { parseTaskKey, type TaskRole, taskKey } from '../tasks.ts';
 import type { TaskGroup } from '../topology/configure-topology.ts';
@@ -41,9 +41,7 @@ export function* assignTasks(
   const record = (role: TaskRole, { subtopologyId, partition }: Task, thread: Thread) => {
     const tasks = assigned.get(thread.memberId)!;
     const key = taskKey(role, subtopologyId);
-    const partitions = tasks.get(key);
-    if (partitions === undefined) tasks.set(key, new Set([partition]));
-    else partitions.add(partition);
+    getOrInsert(tasks, key, () => new Set()).add(partition);
     if (role === 'active') quotas.active.count(thread);
     quotas.all.count(thread);
   };
@@ -90,8 +88,7 @@ function groupByProcess(members: readonly AssignableMember[]): {
   const processes = new IdMap<string, Process>();
   const threads = new IdMap<string, Thread>();
   for (const { memberId, processId } of [...members].sort((a, b) => (a.memberId < b.memberId ? -1 : 1))) {
-    let process = processes.get(processId);
-    if (process === undefined) processes.set(processId, (process = new Process()));
+    const process = getOrInsert(processes, processId, () => new Process());
     const thread = { memberId, process, tasks: 0 };
     process.threads.push(thread);
     threads.set(memberId, thread);
@@ -107,9 +104,7 @@ function* findPreviousThreads(members: readonly AssignableMember[], threads: Rea
       const { role, subtopologyId } = parseTaskKey(key);
       const found = previous[role === 'active' ? 'active' : 'standby'];
       const name = taskName(subtopologyId, partition);
-      const known = found.get(name);
-      if (known === undefined) found.set(name, [threads.get(memberId)!]);
-      else known.push(threads.get(memberId)!);
+      getOrInsert(found, name, () => []).push(threads.get(memberId)!);
       yield;
     }
   }

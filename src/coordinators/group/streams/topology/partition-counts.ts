@@ -1,3 +1,4 @@
+import { getOrInsert } from '#platform';
 import { KafkaError } from '#protocol';
 import { TopicProblem } from './topic-problem.ts';
 import type { Subtopology } from './topology.ts';
@@ -42,9 +43,7 @@ function countRepartitionTopics(subtopologies: readonly Subtopology[], existing:
   for (const subtopology of subtopologies) {
     for (const { name, partitions } of subtopology.repartitionSourceTopics) {
       if (partitions > 0) counts.set(name, partitions);
-      const known = readers.get(name);
-      if (known === undefined) readers.set(name, [subtopology]);
-      else known.push(subtopology);
+      getOrInsert(readers, name, () => []).push(subtopology);
     }
   }
   const starts = subtopologies.map((subtopology) => ({ subtopology, partitions: countTasks(subtopology, counts, existing) }));
