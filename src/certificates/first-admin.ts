@@ -1,13 +1,11 @@
 import type { Broker } from '#broker';
-import { markAsSharedPassword } from '#metadata';
+import { markAsSharedPassword, minScramIterations, scramSaltBytes } from '#metadata';
 import type { Random } from '#platform';
 import { KafkaError } from '#protocol';
 import { alterUserScramCredentials } from '#protocol/apis/alter-user-scram-credentials.ts';
 import { type Credentials, createScramUpsertion, hasOtherPassword, type SecurityFiles } from '#security';
 import type { NewAdmin } from './create-security-files.ts';
 
-const iterations = 4096;
-const saltBytes = 24;
 const mechanisms = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
 
 /**
@@ -34,7 +32,8 @@ export async function createFirstAdmin(
   }
   for (const mechanism of mechanisms) {
     if (cluster.metadata.scramCredentials.get(admin.user, mechanism) !== undefined) continue;
-    const upsertion = await createScramUpsertion({ ...admin, mechanism, iterations, salt: markAsSharedPassword(random.bytes(saltBytes)) });
+    const salt = markAsSharedPassword(random.bytes(scramSaltBytes));
+    const upsertion = await createScramUpsertion({ ...admin, mechanism, iterations: minScramIterations, salt });
     // One request per mechanism, because a request may contain each user only once.
     const { results } = await cluster.send('controller', alterUserScramCredentials, { deletions: [], upsertions: [upsertion] });
     const [result] = results;

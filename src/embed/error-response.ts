@@ -1,4 +1,5 @@
 import type { HandlerResult, InterceptedRequest } from '#broker';
+import { configResourceCodes } from '#metadata';
 import type { Api, ErrorName, KafkaError } from '#protocol';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
 
@@ -6,7 +7,6 @@ type RequestFields = Readonly<Record<string, unknown>>;
 
 /** The request fields that contain topics. */
 const topicFields = ['topics', 'topicData', 'topicPartitions', 'topicNames', 'v3AndBelowTopics', 'resources'] as const;
-const topicResourceType = 2;
 const noRecords = Buffer.alloc(0);
 
 /** Returns the names of the topics in a request. Topic ids are resolved to names if possible. */
@@ -119,7 +119,7 @@ function arrayOrEmpty(value: unknown): readonly unknown[] {
 function topicNameIn(item: unknown, nameOf: (topicId: string) => string | undefined): string | undefined {
   if (typeof item === 'string') return item;
   const { name, topic, topicId, resourceType, resourceName } = item as Readonly<Record<string, string | number | null | undefined>>;
-  if (resourceType !== undefined) return resourceType === topicResourceType ? String(resourceName) : undefined;
+  if (resourceType !== undefined) return resourceType === configResourceCodes.topic ? String(resourceName) : undefined;
   const topLevel = name || topic;
   if (topLevel) return String(topLevel);
   return typeof topicId === 'string' ? nameOf(topicId) : undefined;

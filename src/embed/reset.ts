@@ -1,6 +1,6 @@
 import { alterGoals, alterSettings } from '#client';
 import type { Description } from '#init';
-import { isManagedByRegistry, managedByRegistry, readGoals } from '#metadata';
+import { configOperationCodes, configResourceCodes, isManagedByRegistry, managedByRegistry, readGoals } from '#metadata';
 import { findCoordinator } from '#protocol/apis/find-coordinator.ts';
 import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
 import { listGroups } from '#protocol/apis/list-groups.ts';
@@ -20,8 +20,6 @@ import { waitUntil } from './wait-until.ts';
 const anyCoordinatorKey = 'anyone';
 const coordinatorTypes = [0, 1];
 
-const brokerResourceType = 4;
-const deleteOperation = 1;
 const timeoutMs = 10_000;
 const transactionStateTopic = '__transaction_state';
 
@@ -103,8 +101,8 @@ async function removeDynamicConfigs(cluster: DirectCluster, brokers: readonly Em
   const resources = ['', ...brokers.map(({ id }) => String(id))].flatMap((resourceName) => {
     const names = [...configs.of('broker', resourceName).keys()];
     if (names.length === 0) return [];
-    const entries = names.map((name) => ({ name, configOperation: deleteOperation, value: null }));
-    return [{ resourceType: brokerResourceType, resourceName, configs: entries }];
+    const entries = names.map((name) => ({ name, configOperation: configOperationCodes.delete, value: null }));
+    return [{ resourceType: configResourceCodes.broker, resourceName, configs: entries }];
   });
   if (resources.length > 0) await cluster.send('controller', incrementalAlterConfigs, { resources, validateOnly: false });
 }

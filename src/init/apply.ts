@@ -14,7 +14,7 @@ import {
   toAclFilters,
   withRetry,
 } from '#client';
-import type { ScramCredentialsImage } from '#metadata';
+import { minScramIterations, type ScramCredentialsImage } from '#metadata';
 import { pluralize } from '#notation';
 import type { Random } from '#platform';
 import { isRetriable, KafkaError } from '#protocol';
@@ -24,9 +24,6 @@ import { type Acl, aclKey, hasOtherPassword } from '#security';
 import { type DescribedTopic, type DescribedUser, type Description, toTopicCreation } from './description.ts';
 import { isBehindOtherWriter, seedTopic } from './seed.ts';
 import { InitError } from './source.ts';
-
-/** Kafka's minimum, and the default of its tools. */
-const scramIterations = 4096;
 
 interface ApplyOptions {
   readonly random: Random;
@@ -150,7 +147,7 @@ async function addUser(cluster: Cluster, user: DescribedUser, { credentials, ran
   }
   // A crash can leave a user with only one mechanism.
   if (scramMechanisms.some((mechanism) => credentials().get(name, mechanism) === undefined))
-    await setPassword(cluster, { user: name, password, mechanisms: scramMechanisms, iterations: scramIterations, random });
+    await setPassword(cluster, { user: name, password, mechanisms: scramMechanisms, iterations: minScramIterations, random });
 }
 
 async function addMissingAcls(cluster: Cluster, acls: readonly Acl[]): Promise<void> {

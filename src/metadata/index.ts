@@ -83,7 +83,7 @@ export {
   warningKinds,
 } from './goals/warnings.ts';
 export { findAcls } from './image/acl-filter.ts';
-export { type AccessControlEntry, type AclImage, Acls } from './image/acls.ts';
+export { type AccessControlEntry, type AclImage, Acls, aclNameOf } from './image/acls.ts';
 export {
   type ClientQuotasImage,
   javaHashOfQuotaEntity,
@@ -98,6 +98,7 @@ export {
   areAllDirectoriesCordoned,
   type BrokerImage,
   brokerLoggerCode,
+  configOperationCodes,
   configResourceCodes,
   type EndpointImage,
   emptyImage,
@@ -115,12 +116,15 @@ export { brokerRecord, encodeRecord, imageToRecords, metadataVersionOf } from '.
 export {
   isSharedPassword,
   markAsSharedPassword,
+  maxScramIterations,
+  minScramIterations,
   type ScramCredential,
   type ScramCredentialsImage,
   type ScramMechanism,
   scramHashes,
   scramKeysOf,
   scramMechanismCodes,
+  scramSaltBytes,
 } from './image/scram-credentials.ts';
 export { MetadataLoader } from './loader.ts';
 export { compileNamePattern } from './name-pattern.ts';

@@ -1,4 +1,4 @@
-import { brokerLoggerCode } from '#metadata';
+import { brokerLoggerCode, configOperationCodes } from '#metadata';
 import { type Logger, type LogLevel, LogLevels, levelsOf, logLevels } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import type { AlterConfigsResponseInput } from '#protocol/apis/alter-configs.ts';
@@ -20,10 +20,6 @@ const levelsByName: Readonly<Record<string, LogLevel>> = {
   FATAL: 'error',
   OFF: 'silent',
 };
-
-/** Operations in IncrementalAlterConfigs requests. */
-const setOperation = 0;
-const deleteOperation = 1;
 
 /** The level of each logger of this broker, by its name. */
 export function listLoggers(log: Logger): [name: string, level: string][] {
@@ -76,11 +72,11 @@ function readChange(
       'INVALID_CONFIG',
       `there is no logger with this name; the loggers are ${[rootLogger, ...levels.parts].join(', ')}`,
     );
-  if (configOperation === deleteOperation) {
+  if (configOperation === configOperationCodes.delete) {
     if (name === rootLogger) throw new KafkaError('INVALID_REQUEST', 'the level of the root logger can be changed, but not removed');
     return () => levels.set(name, undefined);
   }
-  if (configOperation !== setOperation) throw new KafkaError('INVALID_REQUEST', 'a log level can only be set or deleted');
+  if (configOperation !== configOperationCodes.set) throw new KafkaError('INVALID_REQUEST', 'a log level can only be set or deleted');
   const level = Object.hasOwn(levelsByName, value ?? '') ? levelsByName[value!] : undefined;
   if (level === undefined)
     throw new KafkaError('INVALID_CONFIG', `the log level of ${name} must be one of ${Object.keys(levelsByName).join(', ')}`);

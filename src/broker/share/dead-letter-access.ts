@@ -1,11 +1,10 @@
-import type { AclImage, EffectiveConfigs, MetadataImage } from '#metadata';
+import { type AclImage, configOperationCodes, type EffectiveConfigs, type MetadataImage } from '#metadata';
 import { type AclOperation, KafkaError, type Resource } from '#protocol';
 import type { Authorizer } from '#security';
 import type { Context } from '../requests/handler.ts';
 import { mayCreateTopic } from '../topics/topic-creator.ts';
 
 const topicConfig = 'errors.deadletterqueue.topic.name';
-const deleteOperation = 1;
 const asFilter = { isFilter: true } as const;
 
 /**
@@ -21,7 +20,13 @@ export function authorizeDeadLetterTopic(
 ): void {
   for (const { name, value, configOperation } of changes) {
     const topic = value?.trim();
-    if (name !== topicConfig || configOperation === deleteOperation || !topic || topic === configs.group(image(), groupId, name)) continue;
+    if (
+      name !== topicConfig ||
+      configOperation === configOperationCodes.delete ||
+      !topic ||
+      topic === configs.group(image(), groupId, name)
+    )
+      continue;
     const isCreated =
       image().topics.byName(topic) === undefined && configs.brokerBoolean(image(), 'errors.deadletterqueue.auto.create.topics.enable');
     const missing = caller.may('write', { topic }) ? isCreated && !mayCreateTopic(topic, caller) && 'CREATE' : 'WRITE';

@@ -1,8 +1,7 @@
 import { type Cluster, readMetadata } from '#client';
+import { configResourceCodes } from '#metadata';
 import { KafkaError } from '#protocol';
 import { describeConfigs } from '#protocol/apis/describe-configs.ts';
-
-const brokerResourceType = 4;
 
 /** The settings of the cluster that determine access together with the ACLs. */
 export interface AuthorizerSettings {
@@ -15,7 +14,7 @@ export interface AuthorizerSettings {
 /** @throws KafkaError CLUSTER_AUTHORIZATION_FAILED */
 export async function readAuthorizerSettings(cluster: Cluster): Promise<AuthorizerSettings> {
   const [broker] = (await readMetadata(cluster, [])).brokers.keys();
-  const request = { resources: [{ resourceType: brokerResourceType, resourceName: String(broker), configurationKeys: null }] };
+  const request = { resources: [{ resourceType: configResourceCodes.broker, resourceName: String(broker), configurationKeys: null }] };
   const { errorCode, errorMessage, configs } = (await cluster.send(broker!, describeConfigs, request)).results[0]!;
   if (errorCode !== 'NONE') throw new KafkaError(errorCode, errorMessage ?? 'cannot read the settings of the authorizer');
   const settings = new Map(configs.map(({ name, value }) => [name, value]));

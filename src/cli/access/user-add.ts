@@ -1,5 +1,5 @@
 import { findUsers, scramMechanisms, setPassword } from '#client';
-import type { ScramMechanism } from '#metadata';
+import { maxScramIterations, minScramIterations, type ScramMechanism } from '#metadata';
 import { decodeText } from '#notation';
 import { DiskError, nodePlatform } from '#platform';
 import { CliError, UsageError } from '../cli-error.ts';
@@ -22,8 +22,8 @@ export interface UserAddFlags extends AdminFlags {
 export async function userAdd(user: string, flags: UserAddFlags): Promise<ExitCode> {
   const mechanisms = parseMechanisms(flags.mechanism);
   const iterations = Number(flags.iterations);
-  if (!Number.isInteger(iterations) || iterations < 4096 || iterations > 16_384)
-    throw new UsageError('--iterations', flags.iterations, 'must be from 4096 to 16384');
+  if (!Number.isInteger(iterations) || iterations < minScramIterations || iterations > maxScramIterations)
+    throw new UsageError('--iterations', flags.iterations, `must be from ${minScramIterations} to ${maxScramIterations}`);
   const password = await readNewPassword(user, flags.passwordFile);
   await withCluster(flags, async (cluster) => {
     const existed = (await findUsers(cluster, [user])).length > 0;

@@ -1,10 +1,10 @@
+import { aclNameOf } from '#metadata';
 import {
   aclOperationCodes,
   aclPatternTypeCodes,
   aclPermissionCodes,
   aclResourceTypeCodes,
   type ErrorName,
-  namesOfCodes,
   type RequestInput,
 } from '#protocol';
 import { createAcls } from '#protocol/apis/create-acls.ts';
@@ -94,11 +94,6 @@ export async function removeAcls(cluster: Cluster, filters: readonly AclFilter[]
   );
 }
 
-const resourceTypeOf = namesOfCodes(aclResourceTypeCodes);
-const patternTypeOf = namesOfCodes(aclPatternTypeCodes);
-const operationOf = namesOfCodes(aclOperationCodes);
-const permissionOf = namesOfCodes(aclPermissionCodes);
-
 /** Converts an ACL of a response. Returns nothing if it has a code that this version does not know. */
 function toAcl(acl: {
   resourceType: number;
@@ -110,10 +105,10 @@ function toAcl(acl: {
   permissionType: number;
 }): Acl[] {
   const { resourceName, principal, host } = acl;
-  const resourceType = resourceTypeOf(acl.resourceType);
-  const patternType = patternTypeOf(acl.patternType);
-  const operation = operationOf(acl.operation);
-  const permission = permissionOf(acl.permissionType);
+  const resourceType = aclNameOf.resourceType(acl.resourceType);
+  const patternType = aclNameOf.patternType(acl.patternType);
+  const operation = aclNameOf.operation(acl.operation);
+  const permission = aclNameOf.permission(acl.permissionType);
   if (resourceType === undefined || patternType === undefined || operation === undefined || permission === undefined) return [];
   return [{ resourceType, resourceName, patternType, principal, host, operation, permission }];
 }

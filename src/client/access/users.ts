@@ -1,4 +1,4 @@
-import { markAsSharedPassword, type ScramMechanism } from '#metadata';
+import { markAsSharedPassword, type ScramMechanism, scramSaltBytes } from '#metadata';
 import type { Random } from '#platform';
 import { alterUserScramCredentials } from '#protocol/apis/alter-user-scram-credentials.ts';
 import { describeUserScramCredentials } from '#protocol/apis/describe-user-scram-credentials.ts';
@@ -6,8 +6,6 @@ import { createScramUpsertion } from '#security';
 import { sendToController } from '../admin/controller.ts';
 import { createRequestError } from '../admin/request-error.ts';
 import type { Cluster } from '../cluster.ts';
-
-const saltBytes = 24;
 
 /** The SCRAM mechanisms. The index plus one is Kafka's code. */
 export const scramMechanisms: readonly ScramMechanism[] = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
@@ -52,7 +50,7 @@ interface NewPassword {
 export async function setPassword(cluster: Cluster, { user, password, mechanisms, iterations, random }: NewPassword): Promise<void> {
   const isShared = scramMechanisms.every((mechanism) => mechanisms.includes(mechanism));
   for (const mechanism of mechanisms) {
-    const salt = random.bytes(saltBytes);
+    const salt = random.bytes(scramSaltBytes);
     const upsertion = await createScramUpsertion({
       user,
       password,

@@ -1,4 +1,4 @@
-import { schemaConfigs } from '#metadata';
+import { configOperationCodes, schemaConfigs } from '#metadata';
 import { chunksOf } from '#notation';
 import { KafkaError, type RequestInput } from '#protocol';
 import { type DescribeConfigsResponse, describeConfigs } from '#protocol/apis/describe-configs.ts';
@@ -123,7 +123,11 @@ export async function alterSettings(
   changes: Readonly<Record<string, string | null>>,
   { isDryRun = false }: { readonly isDryRun?: boolean | undefined } = {},
 ): Promise<void> {
-  const configs = Object.entries(changes).map(([name, value]) => ({ name, configOperation: value === null ? 1 : 0, value }));
+  const configs = Object.entries(changes).map(([name, value]) => ({
+    name,
+    configOperation: configOperationCodes[value === null ? 'delete' : 'set'],
+    value,
+  }));
   const resource = { resourceType: settingsOwnerCodes[owner.kind], resourceName: owner.name, configs };
   const request = { resources: [resource], validateOnly: isDryRun };
   const { errorCode, errorMessage } = await sendChange(cluster, recipientOf(owner), request);

@@ -1,11 +1,11 @@
 import Type from 'typebox';
 import { findUsers, removeCredential, scramMechanisms, setPassword } from '#client';
+import { maxScramIterations, minScramIterations } from '#metadata';
 import { SystemRandom } from '#platform';
 import { HttpProblem } from '../errors/problem.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { oneOf, text } from '../route/schemas.ts';
 
-const minIterations = 4096;
 const mechanism = oneOf(scramMechanisms);
 
 export const userRoutes: readonly Route[] = [
@@ -45,7 +45,7 @@ export const userRoutes: readonly Route[] = [
     body: Type.Object({
       password: text('text', { minLength: 1 }),
       mechanisms: Type.Optional(Type.Array(mechanism, { minItems: 1, maxItems: 10, description: 'Default: all' })),
-      iterations: Type.Optional(Type.Integer({ minimum: minIterations, maximum: 16_384, default: minIterations })),
+      iterations: Type.Optional(Type.Integer({ minimum: minScramIterations, maximum: maxScramIterations, default: minScramIterations })),
     }),
     response: Type.Object({
       user: Type.String(),
@@ -53,7 +53,7 @@ export const userRoutes: readonly Route[] = [
       mechanisms: Type.Array(mechanism),
     }),
     async handle({ params, body }, { cluster }) {
-      const { password, mechanisms = scramMechanisms, iterations = minIterations } = body;
+      const { password, mechanisms = scramMechanisms, iterations = minScramIterations } = body;
       const user = params['user']!;
       const existed = (await findUsers(cluster, [user])).length > 0;
       await setPassword(cluster, { user, password, mechanisms: [...new Set(mechanisms)], iterations, random: new SystemRandom() });

@@ -10,6 +10,7 @@ import {
   indexByName,
   listOfWords,
   matchingPattern,
+  maxLong,
   oneOf,
   onlyDefault,
 } from './definition.ts';
@@ -23,7 +24,6 @@ import { streamsConfigs } from './streams-configs.ts';
 import { tlsConfigs } from './tls-configs.ts';
 import { topicConfigs } from './topic-configs.ts';
 
-const maxLong = 9_223_372_036_854_775_807n;
 const dynamicConfig = { dynamic: true } as const;
 const withoutEffect = { effect: 'inert' } as const;
 

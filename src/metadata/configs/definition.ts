@@ -26,6 +26,9 @@ export interface ConfigRule {
 /** A parsed config value: a number for int, short and double, a bigint for long, an array for list. */
 export type ConfigValue = boolean | string | number | bigint | readonly string[];
 
+/** The largest value of a `long` config, which usually means "no limit". */
+export const maxLong = 9_223_372_036_854_775_807n;
+
 /**
  * Whether a config has an effect in this version. An `inert` config is validated and stored, but has no effect. The description of the
  * config says why.

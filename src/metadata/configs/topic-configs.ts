@@ -7,6 +7,7 @@ import {
   indexByName,
   listOfWords,
   matchingPattern,
+  maxLong,
   oneOf,
   onlyDefault,
 } from './definition.ts';
@@ -28,7 +29,6 @@ export const topicConfigsHiddenIfUnset: ReadonlyMap<string, ConfigDefinition> = 
 
 const hour = 3_600_000;
 const minuteMs = 60_000;
-const maxLong = 9_223_372_036_854_775_807n;
 const throttledReplicasRule = anyRule(
   matchingPattern(/^(\*)$/, '* for all replicas'),
   matchingPattern(/^\d+:\d+$/, 'a list of partition:broker'),

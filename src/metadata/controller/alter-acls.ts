@@ -1,19 +1,11 @@
 import { parseIpNetwork } from '#platform';
-import {
-  aclOperationCodes,
-  aclPatternTypeCodes,
-  aclPermissionCodes,
-  aclResourceTypeCodes,
-  asKafkaError,
-  KafkaError,
-  namesOfCodes,
-} from '#protocol';
+import { asKafkaError, KafkaError } from '#protocol';
 import { type CreateAclsRequest, type CreateAclsResponseInput, createAcls as createApi } from '#protocol/apis/create-acls.ts';
 import { type DeleteAclsRequest, type DeleteAclsResponseInput, deleteAcls as deleteApi } from '#protocol/apis/delete-acls.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { escapeUserInput } from '../configs/parse.ts';
 import { checkAclFilter, findAcls } from '../image/acl-filter.ts';
-import { type AccessControlEntry, aclContentKey, aclRecord } from '../image/acls.ts';
+import { type AccessControlEntry, aclContentKey, aclNameOf, aclRecord, encodeAcl } from '../image/acls.ts';
 import { supportsAclNetworks } from '../image/metadata-versions.ts';
 import { metadataVersionOf } from '../image/records.ts';
 import { changedAcls, defineControllerApi, errorFields, withErrorIfSuccessful } from './controller-api.ts';
@@ -23,11 +15,6 @@ import type { ControllerState, Decision } from './state.ts';
 const maxAclsPerRequest = 10_000;
 /** The only name that ACLs for the cluster can have. */
 const clusterName = 'kafka-cluster';
-
-const resourceTypeOf = namesOfCodes(aclResourceTypeCodes);
-const patternTypeOf = namesOfCodes(aclPatternTypeCodes);
-const operationOf = namesOfCodes(aclOperationCodes);
-const permissionOf = namesOfCodes(aclPermissionCodes);
 
 const noError = { errorCode: 'NONE', errorMessage: null } as const;
 
@@ -68,7 +55,7 @@ export function deleteAcls(state: ControllerState, { filters }: DeleteAclsReques
     for (const { id } of found) deleted.add(id);
     if (deleted.size > maxAclsPerRequest)
       throw new KafkaError('INVALID_REQUEST', `a request can delete at most ${maxAclsPerRequest} ACLs; use filters that match fewer`);
-    return { ...noError, matchingAcls: found.map(toMatchingAcl) };
+    return { ...noError, matchingAcls: found.map((acl) => ({ ...noError, ...encodeAcl(acl) })) };
   });
   const records = Array.from(deleted, (id): MetadataRecord => ({ name: 'RemoveAccessControlEntryRecord', value: { id } }));
   return { records, response: { throttleTimeMs: 0, filterResults } };
@@ -94,10 +81,10 @@ type NewAcl = Omit<AccessControlEntry, 'id'>;
 function toAcl(creation: CreateAclsRequest['creations'][number]): NewAcl {
   const { resourceName, principal, host } = creation;
   const refuse = (why: string) => new KafkaError('INVALID_REQUEST', why);
-  const resourceType = resourceTypeOf(creation.resourceType);
-  const patternType = patternTypeOf(creation.resourcePatternType);
-  const operation = operationOf(creation.operation);
-  const permission = permissionOf(creation.permissionType);
+  const resourceType = aclNameOf.resourceType(creation.resourceType);
+  const patternType = aclNameOf.patternType(creation.resourcePatternType);
+  const operation = aclNameOf.operation(creation.operation);
+  const permission = aclNameOf.permission(creation.permissionType);
   if (resourceType === undefined) throw refuse(`an ACL cannot have the resource type ${creation.resourceType}`);
   if (patternType === undefined) throw refuse('the pattern type of an ACL must be 3 (literal) or 4 (prefixed)');
   if (operation === undefined) throw refuse(`an ACL cannot have the operation ${creation.operation}`);
@@ -108,19 +95,6 @@ function toAcl(creation: CreateAclsRequest['creations'][number]): NewAcl {
   if (!principal.includes(':'))
     throw refuse(`the principal ${escapeUserInput(principal)} has no type: write User:${escapeUserInput(principal)}`);
   return { resourceType, resourceName, patternType, principal, host, operation, permission };
-}
-
-function toMatchingAcl(acl: AccessControlEntry): DeleteAclsResponseInput['filterResults'][number]['matchingAcls'][number] {
-  return {
-    ...noError,
-    resourceType: aclResourceTypeCodes[acl.resourceType],
-    resourceName: acl.resourceName,
-    patternType: aclPatternTypeCodes[acl.patternType],
-    principal: acl.principal,
-    host: acl.host,
-    operation: aclOperationCodes[acl.operation],
-    permissionType: aclPermissionCodes[acl.permission],
-  };
 }
 
 export const createAclsApi = defineControllerApi({

@@ -13,7 +13,14 @@ import { escapeUserInput } from '../configs/parse.ts';
 import { checkRegistryTopicConfigs, managedByRegistry } from '../configs/registry-topic.ts';
 import { checkTieringConfigs, tieringWarnings } from '../configs/tiering-rules.ts';
 import { checkChangedConfigs, configTable, findConfigDefinition, splitListValue } from '../configs/validate.ts';
-import { brokerLoggerCode, type ConfigResource, configResourceCodes, replicationFactorOf, toConfigResource } from '../image/image.ts';
+import {
+  brokerLoggerCode,
+  type ConfigResource,
+  configOperationCodes,
+  configResourceCodes,
+  replicationFactorOf,
+  toConfigResource,
+} from '../image/image.ts';
 import { explainInvalidTopicName } from '../topic-names.ts';
 import { partitionChangesOfConfigs } from './config-consequences.ts';
 import { changedConfigs, defineControllerApi, errorFields, withErrorIfSuccessful } from './controller-api.ts';
@@ -141,16 +148,16 @@ function checkBrokerExists(state: ControllerState, name: string): void {
 }
 
 function applyConfigOperation(state: ControllerState, change: ResourceChange, name: string, operation: number, value: string | null): void {
-  if (operation === 1) {
+  if (operation === configOperationCodes.delete) {
     change.after.delete(name);
     return;
   }
   if (value === null) throw new KafkaError('INVALID_REQUEST', `the request contains no value for config ${escapeUserInput(name)}`);
-  if (operation === 0) {
+  if (operation === configOperationCodes.set) {
     change.after.set(name, value);
     return;
   }
-  if (operation !== 2 && operation !== 3)
+  if (operation !== configOperationCodes.append && operation !== configOperationCodes.subtract)
     throw new KafkaError(
       'INVALID_REQUEST',
       `config ${escapeUserInput(name)}: unknown operation ${operation}; use 0 (set), 1 (delete), 2 (append) or 3 (subtract)`,
@@ -161,7 +168,9 @@ function applyConfigOperation(state: ControllerState, change: ResourceChange, na
   const present = splitListValue(definition, change.after.get(name) ?? inheritedValue(state, change, name));
   const parts = splitListValue(definition, value);
   const result =
-    operation === 2 ? [...present, ...parts.filter((part) => !present.includes(part))] : present.filter((part) => !parts.includes(part));
+    operation === configOperationCodes.append
+      ? [...present, ...parts.filter((part) => !present.includes(part))]
+      : present.filter((part) => !parts.includes(part));
   change.after.set(name, result.join(','));
 }
 

@@ -7,6 +7,8 @@ import {
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import {
   isSharedPassword,
+  maxScramIterations,
+  minScramIterations,
   type ScramMechanism,
   scramCredentialRecord,
   scramKeysOf,
@@ -18,10 +20,6 @@ import type { ControllerState, Decision } from './state.ts';
 
 type Deletion = AlterUserScramCredentialsRequest['deletions'][number];
 type Upsertion = AlterUserScramCredentialsRequest['upsertions'][number];
-
-const minIterations = 4096;
-/** Maximum number of iterations, as in Kafka. With a higher number, a single login could keep a broker busy. */
-const maxIterations = 16_384;
 
 /** AlterUserScramCredentials: creates, changes and deletes SCRAM credentials. A request can change one credential of each user. */
 export function alterUserScramCredentials(
@@ -69,8 +67,11 @@ function deletionRecord({ image }: ControllerState, deletion: Deletion): Metadat
 function upsertionRecord(upsertion: Upsertion): MetadataRecord {
   const { name, salt, saltedPassword, iterations } = upsertion;
   const mechanism = checkUserAndMechanism(upsertion);
-  if (iterations < minIterations || iterations > maxIterations)
-    throw new KafkaError('UNACCEPTABLE_CREDENTIAL', `the number of iterations must be between ${minIterations} and ${maxIterations}`);
+  if (iterations < minScramIterations || iterations > maxScramIterations)
+    throw new KafkaError(
+      'UNACCEPTABLE_CREDENTIAL',
+      `the number of iterations must be between ${minScramIterations} and ${maxScramIterations}`,
+    );
   if (saltedPassword.length === 0) throw new KafkaError('UNACCEPTABLE_CREDENTIAL', 'the salted password is empty');
   return scramCredentialRecord(name, mechanism, { salt, iterations, ...scramKeysOf(saltedPassword, mechanism) });
 }

@@ -1,5 +1,5 @@
-import { aclOperationCodes, aclPatternTypeCodes, aclPermissionCodes, aclResourceTypeCodes, KafkaError, namesOfCodes } from '#protocol';
-import type { AccessControlEntry, AclImage } from './acls.ts';
+import { aclResourceTypeCodes, KafkaError } from '#protocol';
+import { type AccessControlEntry, type AclImage, aclNameOf } from './acls.ts';
 
 /** The filter in a DescribeAcls or DeleteAcls request. null and code 1 (ANY) match everything. */
 export interface AclFilter {
@@ -16,16 +16,11 @@ const any = 1;
 /** Pattern type that matches all ACLs that apply to a resource name: literal, prefixed and `*`. */
 const match = 2;
 
-const resourceTypeOf = namesOfCodes(aclResourceTypeCodes);
-const patternTypeOf = namesOfCodes(aclPatternTypeCodes);
-const operationOf = namesOfCodes(aclOperationCodes);
-const permissionOf = namesOfCodes(aclPermissionCodes);
-
 /** Finds the ACLs that match a filter. As in Kafka, a filter with an unknown code matches nothing. */
 export function findAcls(acls: AclImage, filter: AclFilter): readonly AccessControlEntry[] {
   const { principalFilter, hostFilter } = filter;
-  const operation = operationOf(filter.operation);
-  const permission = permissionOf(filter.permissionType);
+  const operation = aclNameOf.operation(filter.operation);
+  const permission = aclNameOf.permission(filter.permissionType);
   if ((operation === undefined && filter.operation !== any) || (permission === undefined && filter.permissionType !== any)) return [];
   return findByResource(acls, filter).filter(
     (acl) =>
@@ -41,16 +36,20 @@ export function checkAclFilter({ resourceTypeFilter, patternTypeFilter, operatio
   const check = (what: string, code: number, known: boolean) => {
     if (!known) throw new KafkaError('INVALID_REQUEST', `the filter contains the unknown ${what} ${code}`);
   };
-  check('resource type', resourceTypeFilter, resourceTypeFilter === any || resourceTypeOf(resourceTypeFilter) !== undefined);
-  check('pattern type', patternTypeFilter, [any, match].includes(patternTypeFilter) || patternTypeOf(patternTypeFilter) !== undefined);
-  check('operation', operation, operation === any || operationOf(operation) !== undefined);
-  check('permission', permissionType, permissionType === any || permissionOf(permissionType) !== undefined);
+  check('resource type', resourceTypeFilter, resourceTypeFilter === any || aclNameOf.resourceType(resourceTypeFilter) !== undefined);
+  check(
+    'pattern type',
+    patternTypeFilter,
+    [any, match].includes(patternTypeFilter) || aclNameOf.patternType(patternTypeFilter) !== undefined,
+  );
+  check('operation', operation, operation === any || aclNameOf.operation(operation) !== undefined);
+  check('permission', permissionType, permissionType === any || aclNameOf.permission(permissionType) !== undefined);
 }
 
 function findByResource(acls: AclImage, filter: AclFilter): readonly AccessControlEntry[] {
   const { resourceTypeFilter, patternTypeFilter, resourceNameFilter: name } = filter;
-  const resourceType = resourceTypeOf(resourceTypeFilter);
-  const patternType = patternTypeOf(patternTypeFilter);
+  const resourceType = aclNameOf.resourceType(resourceTypeFilter);
+  const patternType = aclNameOf.patternType(patternTypeFilter);
   if (resourceType === undefined && resourceTypeFilter !== any) return [];
   if (patternType === undefined && patternTypeFilter !== any && patternTypeFilter !== match) return [];
   const types = resourceType === undefined ? (Object.keys(aclResourceTypeCodes) as (keyof typeof aclResourceTypeCodes)[]) : [resourceType];

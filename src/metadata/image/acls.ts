@@ -42,36 +42,40 @@ export interface AclImage {
   all(): readonly AccessControlEntry[];
 }
 
-const resourceTypeOf = namesOfCodes(aclResourceTypeCodes);
-const patternTypeOf = namesOfCodes(aclPatternTypeCodes);
-const operationOf = namesOfCodes(aclOperationCodes);
-const permissionOf = namesOfCodes(aclPermissionCodes);
+/** Converts Kafka's codes in an ACL to names. Each function returns undefined for an unknown code. */
+export const aclNameOf = {
+  resourceType: namesOfCodes(aclResourceTypeCodes),
+  patternType: namesOfCodes(aclPatternTypeCodes),
+  operation: namesOfCodes(aclOperationCodes),
+  permission: namesOfCodes(aclPermissionCodes),
+};
 
 /** Converts a metadata record to an ACL. Returns undefined if a newer version of Kafka wrote it, with a code that this version does not know. */
 export function aclOfRecord(record: AccessControlEntryRecord): AccessControlEntry | undefined {
   const { id, resourceName, principal, host } = record;
-  const resourceType = resourceTypeOf(record.resourceType);
-  const patternType = patternTypeOf(record.patternType);
-  const operation = operationOf(record.operation);
-  const permission = permissionOf(record.permissionType);
+  const resourceType = aclNameOf.resourceType(record.resourceType);
+  const patternType = aclNameOf.patternType(record.patternType);
+  const operation = aclNameOf.operation(record.operation);
+  const permission = aclNameOf.permission(record.permissionType);
   if (resourceType === undefined || patternType === undefined || operation === undefined || permission === undefined) return undefined;
   return { id, resourceType, resourceName, patternType, principal, host, operation, permission };
 }
 
-export function aclRecord(acl: AccessControlEntry): MetadataRecord {
+/** The fields of an ACL with Kafka's codes, as in a metadata record and a DeleteAcls response. */
+export function encodeAcl(acl: AccessControlEntry): Omit<AccessControlEntryRecord, 'id'> {
   return {
-    name: 'AccessControlEntryRecord',
-    value: {
-      id: acl.id,
-      resourceType: aclResourceTypeCodes[acl.resourceType],
-      resourceName: acl.resourceName,
-      patternType: aclPatternTypeCodes[acl.patternType],
-      principal: acl.principal,
-      host: acl.host,
-      operation: aclOperationCodes[acl.operation],
-      permissionType: aclPermissionCodes[acl.permission],
-    },
+    resourceType: aclResourceTypeCodes[acl.resourceType],
+    resourceName: acl.resourceName,
+    patternType: aclPatternTypeCodes[acl.patternType],
+    principal: acl.principal,
+    host: acl.host,
+    operation: aclOperationCodes[acl.operation],
+    permissionType: aclPermissionCodes[acl.permission],
   };
+}
+
+export function aclRecord(acl: AccessControlEntry): MetadataRecord {
+  return { name: 'AccessControlEntryRecord', value: { id: acl.id, ...encodeAcl(acl) } };
 }
 
 type AclsByName = PersistentMap<string, readonly AccessControlEntry[]>;

@@ -5,6 +5,13 @@ import { PersistentMap } from './persistent-map.ts';
 
 export type ScramMechanism = 'SCRAM-SHA-256' | 'SCRAM-SHA-512';
 
+/** Minimum number of iterations, as in Kafka. It is also the default of Kafka's tools. */
+export const minScramIterations = 4096;
+/** Maximum number of iterations, as in Kafka. With a higher number, a single login could keep a broker busy. */
+export const maxScramIterations = 16_384;
+/** Size of the salts that this program creates. */
+export const scramSaltBytes = 24;
+
 /** Kafka's codes for the SCRAM mechanisms. */
 export const scramMechanismCodes: Readonly<Record<ScramMechanism, number>> = { 'SCRAM-SHA-256': 1, 'SCRAM-SHA-512': 2 };
 

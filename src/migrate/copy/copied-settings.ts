@@ -1,10 +1,10 @@
 import { type Cluster, createTopic, type KnownTopic } from '#client';
+import { configResourceCodes } from '#metadata';
 import { KafkaError } from '#protocol';
 import { type DescribeConfigsResponse, describeConfigs } from '#protocol/apis/describe-configs.ts';
 
 type ConfigEntry = DescribeConfigsResponse['results'][number]['configs'][number];
 
-const topicResourceType = 2;
 const defaultConfigSource = 5;
 
 /**
@@ -19,7 +19,7 @@ const clusterSpecificSettings =
  * cluster. Without these settings, the default retention of the target cluster could delete old records immediately.
  */
 export async function copyableSettings(cluster: Cluster, { name }: KnownTopic): Promise<{ name: string; value: string }[]> {
-  const resources = [{ resourceType: topicResourceType, resourceName: name, configurationKeys: null }];
+  const resources = [{ resourceType: configResourceCodes.topic, resourceName: name, configurationKeys: null }];
   const { results } = await cluster.send('anyone', describeConfigs, { resources });
   const { errorCode, errorMessage, configs } = results[0]!;
   if (errorCode !== 'NONE') throw new KafkaError(errorCode, errorMessage ?? undefined);

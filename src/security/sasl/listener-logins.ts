@@ -1,4 +1,4 @@
-import type { ScramCredential, ScramCredentialsImage, ScramMechanism } from '#metadata';
+import { minScramIterations, type ScramCredential, type ScramCredentialsImage, type ScramMechanism, scramSaltBytes } from '#metadata';
 import type { Clock, Disk, Logger, Random } from '#platform';
 import { type ListenerSecurity, usesTls } from '#transport';
 import type { BrokerLogin } from '../broker-login.ts';
@@ -10,10 +10,6 @@ import type { LoginLimits, SaslServer, ScheduleDerivation, VerifiedUser } from '
 import type { SaslMechanism, SaslSettings } from './sasl-settings.ts';
 import { ScramServer } from './scram-server.ts';
 import { TokenValidator, type ValidToken } from './token-validator.ts';
-
-const brokerSaltBytes = 24;
-/** Kafka's default. */
-const brokerIterations = 4096;
 
 export interface ListenerLoginsOptions {
   readonly listener: ListenerSecurity;
@@ -85,8 +81,8 @@ export class ListenerLogins {
     this.#brokerCredential ??= createScramCredential({
       password,
       mechanism,
-      iterations: brokerIterations,
-      salt: random.bytes(brokerSaltBytes),
+      iterations: minScramIterations,
+      salt: random.bytes(scramSaltBytes),
     });
     return this.#brokerCredential;
   }

@@ -1,5 +1,5 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import type { ScramCredential, ScramCredentialsImage } from '#metadata';
+import { minScramIterations, type ScramCredential, type ScramCredentialsImage } from '#metadata';
 import { BoundedMap, InFlight, type Random } from '#platform';
 import { type ScheduleDerivation, userPrincipal, type VerifiedUser } from './sasl-server.ts';
 import { isScramPassword } from './scram-proof.ts';
@@ -68,5 +68,5 @@ const unknownUser: ScramCredential = {
   salt: Buffer.alloc(16),
   storedKey: Buffer.alloc(64),
   serverKey: Buffer.alloc(64),
-  iterations: 4096,
+  iterations: minScramIterations,
 };

@@ -1,4 +1,12 @@
-import { isSharedPassword, markAsSharedPassword, type ScramCredential, type ScramCredentialsImage, type ScramMechanism } from '#metadata';
+import {
+  isSharedPassword,
+  markAsSharedPassword,
+  minScramIterations,
+  type ScramCredential,
+  type ScramCredentialsImage,
+  type ScramMechanism,
+  scramSaltBytes,
+} from '#metadata';
 import { getOrInsert, type Random } from '#platform';
 import { invalidCredentials, type LoginLimits, loginError, type SaslServer, type SaslStep, userPrincipal } from './sasl-server.ts';
 import { type ClientFirstMessage, parseClientFinal, parseClientFirst } from './scram-messages.ts';
@@ -88,7 +96,12 @@ export class ScramServer implements SaslServer {
 
 const examples = new WeakMap<ScramCredentialsImage, ScramCredential>();
 /** Used if the cluster has no users. */
-const noCredential: ScramCredential = { salt: Buffer.alloc(24), iterations: 4096, storedKey: Buffer.alloc(0), serverKey: Buffer.alloc(0) };
+const noCredential: ScramCredential = {
+  salt: Buffer.alloc(scramSaltBytes),
+  iterations: minScramIterations,
+  storedKey: Buffer.alloc(0),
+  serverKey: Buffer.alloc(0),
+};
 
 /**
  * Creates the salt and the iterations of an unknown user. They look like those of an existing user, because the client could otherwise find
