@@ -57,36 +57,60 @@ export function* planTieredStarts(round: TieringRound, rules: TieringRules): Ste
 type Start = Pick<PlannedStart, 'offset' | 'reason'>;
 
 function findStart(reported: CutPartition, { catalog, cut, isIntact }: TieringRound, { configOf, nowMs }: TieringRules): Start | undefined {
-  const { topicId, topic, partition, endOffset, lastEpoch } = reported;
+  const { topicId, topic, partition } = reported;
   const { tieredLogStartOffset, uncleanLeaderEpoch } = cut.image.topics.byId(topicId)!.partitions[partition]!;
   const log = catalog.openLog(reported);
   const { remote } = reported.tiering!;
   if (remote !== undefined && !reachesLocalLog(log, remote)) {
-    // A wrong or incomplete bucket must not delete anything. A log that is long enough has other records at the same offset.
-    const isExplained = log !== undefined && (uncleanLeaderEpoch >= 0 || log.endOffset >= remote.endOffset);
-    return isExplained && catalog.unknownSequence === 0 ? { offset: remote.endOffset, reason: 'unclean election' } : undefined;
+    // Raise the start only on evidence of an unclean election, because a wrong or incomplete bucket must not delete anything.
+    const isCatalogComplete = catalog.unknownSequence === 0;
+    const isExplained = isCatalogComplete && showsUncleanElection(log, remote, uncleanLeaderEpoch);
+    return isExplained ? { offset: remote.endOffset, reason: 'unclean election' } : undefined;
   }
-  // After a failed upload, the bucket may have records that the leader lacks.
-  if ((log?.endOffset ?? 0n) !== endOffset || (log !== undefined && isOtherHistory(log, lastEpoch))) return undefined;
+  if (!endsLikeLeader(log, reported)) return undefined;
+
   const config = configOf(topic);
-  if (tieredLogStartOffset !== notTiered)
-    return log === undefined || nowMs === undefined ? undefined : findRetainedStart(log, config, nowMs);
-  const isAllowed = hasRemoteStorage(cut.image, topic) && !config.cleanupPolicy.includes('compact');
-  return isAllowed && (log === undefined || isIntact(log)) ? { offset: log?.startOffset ?? 0n, reason: 'tiered' } : undefined;
+  const isTiered = tieredLogStartOffset !== notTiered;
+  if (isTiered) {
+    const isRetentionDue = nowMs !== undefined;
+    return isRetentionDue && log !== undefined ? findRetainedStart(log, config, nowMs) : undefined;
+  }
+
+  const mayBecomeTiered = hasRemoteStorage(cut.image, topic) && !config.cleanupPolicy.includes('compact');
+  if (!mayBecomeTiered) return undefined;
+  const isDamaged = log !== undefined && !isIntact(log);
+  return isDamaged ? undefined : { offset: log?.startOffset ?? 0n, reason: 'tiered' };
+}
+
+/** Whether an unclean election explains why a log in the bucket does not reach the local log. */
+function showsUncleanElection(log: StoredLog | undefined, remote: RemoteEnd, uncleanLeaderEpoch: number): boolean {
+  if (log === undefined) return false;
+  const isElectionRecorded = uncleanLeaderEpoch >= 0;
+  // The log is long enough, so it can only fail to reach the local log by having other records at the same offset.
+  const hasDiverged = log.endOffset >= remote.endOffset;
+  return isElectionRecorded || hasDiverged;
+}
+
+/** Whether a log in the bucket ends with the same record as the leader. After a failed upload, it may have records that the leader lacks. */
+function endsLikeLeader(log: StoredLog | undefined, { endOffset, lastEpoch }: CutPartition): boolean {
+  if (log === undefined) return endOffset === 0n;
+  return log.endOffset === endOffset && !isOtherHistory(log, lastEpoch);
 }
 
 /** Applies retention.ms and retention.bytes. Each record counts once, and only if its upload is committed. */
 function findRetainedStart(log: StoredLog, config: ReturnType<TieringRules['configOf']>, nowMs: number): Start | undefined {
   const { cleanupPolicy, retentionMs, retentionBytes } = config;
-  if (!cleanupPolicy.includes('delete') || (retentionMs < 0 && retentionBytes < 0)) return undefined;
+  const isUnlimited = retentionMs < 0 && retentionBytes < 0;
+  if (!cleanupPolicy.includes('delete') || isUnlimited) return undefined;
   const extents = log.extents.slice(extentIndexOf(log, log.startOffset));
   let excessBytes = retentionBytes < 0 ? -1 : bytesOf(extents) - retentionBytes;
   let start: Start | undefined;
   for (const { endOffset: offset, bytes, maxTimestamp } of extents) {
-    const isTooOld = retentionMs >= 0 && maxTimestamp >= 0n && nowMs - Number(maxTimestamp) > retentionMs;
+    const hasTimestamp = maxTimestamp >= 0n;
+    const isTooOld = retentionMs >= 0 && hasTimestamp && nowMs - Number(maxTimestamp) > retentionMs;
     if (isTooOld || excessBytes >= bytes) start = { offset, reason: isTooOld ? 'retention.ms' : 'retention.bytes' };
     // Records without a timestamp expire with the next ones.
-    else if (maxTimestamp >= 0n) break;
+    else if (hasTimestamp) break;
     excessBytes -= bytes;
   }
   return start;
