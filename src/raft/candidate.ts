@@ -24,7 +24,7 @@ export class Candidate implements RaftState {
   /** Sends the vote requests. Call this method only after this node has persisted its vote for itself. */
   start(): void {
     if (this.#votes.isWon) this.#context.transitionTo.leader(this.#votes.grantingVoters);
-    else requestVotes(this.#context, this, this.#votes, false);
+    else requestVotes(this.#context, this, this.#votes, { preVote: false });
   }
 
   deadline(): number {

@@ -27,7 +27,7 @@ export class Prospective implements RaftState {
   /** Sends the pre-vote requests. Call this method after the node has entered the prospective state. */
   start(): void {
     if (this.#votes.isWon) this.#context.transitionTo.candidate();
-    else requestVotes(this.#context, this, this.#votes, true);
+    else requestVotes(this.#context, this, this.#votes, { preVote: true });
   }
 
   deadline(): number {

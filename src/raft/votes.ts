@@ -77,7 +77,12 @@ export class VoteCounter {
 }
 
 /** Sends vote or pre-vote requests to all other voters. */
-export function requestVotes(context: RaftContext, state: Parameters<RaftContext['send']>[0], votes: VoteCounter, preVote: boolean): void {
+export function requestVotes(
+  context: RaftContext,
+  state: Parameters<RaftContext['send']>[0],
+  votes: VoteCounter,
+  { preVote }: { preVote: boolean },
+): void {
   for (const voter of votes.voters) {
     if (isSameReplica(voter, context.self)) continue;
     for (const address of votes.addressesToTry(voter)) {

@@ -43,7 +43,8 @@ export class EventLog {
     const moved = new Map<string, { readonly from: number; readonly to: number; readonly partitions: string[] }>();
     for (const { topic, partition, before } of topics.changedPartitions) {
       const [from, to] = [before?.leader, partition.leader];
-      if (from === undefined || from === to || !(to === nodeId || (to < 0 && isController))) continue;
+      const isReportedHere = to === nodeId || (to < 0 && isController);
+      if (from === undefined || from === to || !isReportedHere) continue;
       const key = `${from} ${to}`;
       getOrInsert(moved, key, () => ({ from, to, partitions: [] })).partitions.push(`${topic.name}-${partition.partition}`);
     }

@@ -261,7 +261,9 @@ class GoalRunner {
     if (isValid) {
       const isOld = clock.monotonic() - known.at > replanIntervalMs;
       const isComplete = isIdle && isUsedUp && known.plan.image !== this.state.image;
-      if (!isComplete && !(isOld && (isUsedUp || (isIdle && progress?.ready.length === 0)))) return known.plan;
+      const isBlocked = isIdle && progress?.ready.length === 0;
+      const needsNewPlan = isComplete || (isOld && (isUsedUp || isBlocked));
+      if (!needsNewPlan) return known.plan;
     }
     if (!isValid) this.#plansForBytes = 0;
     else if (isIdle && isUsedUp && known.plan.moves.length > 0) this.#plansForBytes++;

@@ -81,7 +81,7 @@ export class SafeToStop {
   }
 }
 
-function obstacle(reason: string, isPermanent = false): StopObstacle {
+function obstacle(reason: string, { isPermanent = false } = {}): StopObstacle {
   return { reason, partitions: [], isPermanent };
 }
 
@@ -110,7 +110,9 @@ function findVoterObstacles(nodeId: number, voters: readonly number[], available
   const lost = 'the metadata quorum would lose its majority';
   if (others.length - down.length < Math.min(majority, others.length))
     return [obstacle(`${lost}, because ${formatBrokerIds(down)} ${down.length === 1 ? 'is' : 'are'} down or behind`)];
-  return others.length < majority ? [obstacle(`${lost}, because it has only ${pluralize(voters.length, 'voter')}`, true)] : [];
+  return others.length < majority
+    ? [obstacle(`${lost}, because it has only ${pluralize(voters.length, 'voter')}`, { isPermanent: true })]
+    : [];
 }
 
 /**
@@ -139,12 +141,12 @@ function findPartitionObstacles(
       addPartition(inSync < others ? waiting : permanent, name, each.partition);
     }
   }
-  const describe = ({ count, first }: AffectedPartitions, cause: string, isPermanent: boolean): StopObstacle[] => {
+  const describe = ({ count, first }: AffectedPartitions, cause: string, { isPermanent = false } = {}): StopObstacle[] => {
     const reason = `${pluralize(count, 'partition')} would have fewer replicas in sync than min.insync.replicas, because ${cause}`;
     return count === 0 ? [] : [{ reason, partitions: count > first.length ? [...first, '...'] : first, isPermanent }];
   };
   return [
-    ...describe(waiting, 'other replicas are down or behind', false),
-    ...describe(permanent, 'the replication factor leaves no spare replica', true),
+    ...describe(waiting, 'other replicas are down or behind'),
+    ...describe(permanent, 'the replication factor leaves no spare replica', { isPermanent: true }),
   ];
 }

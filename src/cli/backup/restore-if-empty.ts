@@ -11,8 +11,8 @@ export interface RestoreIfEmptyFlags extends BucketFlags {
   memory?: boolean;
 }
 
-/** @param hasPeers whether the cluster has brokers that this command does not start @throws CliError */
-export function checkRestoreIfEmpty(flags: RestoreIfEmptyFlags, hasPeers: boolean): void {
+/** @param options.hasPeers whether the cluster has brokers that this command does not start @throws CliError */
+export function checkRestoreIfEmpty(flags: RestoreIfEmptyFlags, { hasPeers }: { hasPeers: boolean }): void {
   const refuse = (problem: string) => new CliError(`--restore-if-empty ${problem}.`, exitCodes.usage);
   if (findBucketUrl(flags) === undefined) throw refuse('needs --bucket');
   if (flags.memory) throw refuse('cannot be combined with --memory');

@@ -14,7 +14,7 @@ import { emptyEnvironment, loadEnvironment } from './settings.ts';
 export async function startBrokerCommand(flags: BrokerFlags & { json?: boolean }): Promise<ExitCode> {
   await checkBucketFlags(flags);
   const restore = flags.restoreIfEmpty ? await import('../backup/restore-if-empty.ts') : undefined;
-  restore?.checkRestoreIfEmpty(flags, flags.join !== undefined);
+  restore?.checkRestoreIfEmpty(flags, { hasPeers: flags.join !== undefined });
   const host = hostEnvironment();
   const platform = nodePlatform();
   const plain = await loadEnvironment(host.environment, flags.config);
@@ -26,7 +26,7 @@ export async function startBrokerCommand(flags: BrokerFlags & { json?: boolean }
   const { init, environment } = await loadInit(flags.init, variables, { disk: platform.disk, environment: host.environment, size });
   const { settings, certificates } = await loadBrokerSettings(flags, platform, environment, host);
   if (!settings.isSupervised) restartWithHeapLimit(settings.properties);
-  restore?.checkRestoreIfEmpty(flags, settings.peers.length > 0);
+  restore?.checkRestoreIfEmpty(flags, { hasPeers: settings.peers.length > 0 });
   const security = { isSecure: isSecureBroker(settings), ...readSecurityFlags(flags, host.environment) };
   if (restore?.needsRestore(platform.disk, [settings.directory!]))
     await restore.restoreIfEmpty(flags, { brokers: [settings], ...settings, security }, platform);

@@ -1,5 +1,5 @@
 import { type Cluster, CopyRejected, listAllGroups, outcomeUnknownAdvice, RemoteCluster, readMetadata } from '#client';
-import { type Address, ignoreError, NetworkError, nodePlatform, securityErrorOf, silentLogger } from '#platform';
+import { type Address, type Disk, ignoreError, NetworkError, nodePlatform, securityErrorOf, silentLogger } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ClientCredentials } from '#security';
 import { CliError } from '../cli-error.ts';
@@ -40,21 +40,25 @@ export async function withCluster<T>(
     return await run(cluster, { tls, authorization });
   } catch (error) {
     const failure = asCliError(error);
-    const isSecurityError = securityErrorOf(error) !== undefined;
-    const isRejectedLogin = isSecurityError && sasl !== undefined && String(securityErrorOf(error)).includes('rejected the authentication');
-    const isAnonymous = tls === undefined && sasl === undefined;
-    const hint = isRejectedLogin
-      ? await describeLogin(flags)
-      : isSecurityError && isAnonymous
-        ? secureBrokerHint(disk)
-        : isUnreachable(error) && usesLocalBroker(flags)
-          ? ' To start a cluster there, run `kafka-lite-cluster up`. For another cluster, use --bootstrap-server.'
-          : '';
+    const hint = await findHint(error, flags, { tls, sasl }, disk);
     throw hint !== '' && failure instanceof CliError ? new CliError(failure.message + hint, failure.exitCode, { cause: error }) : failure;
   } finally {
     client.close();
     releaseProcess();
   }
+}
+
+/** Advice on a failed connection, to append to its message. Empty if there is none. */
+async function findHint(error: unknown, flags: AdminFlags, { tls, sasl }: ClientCredentials, disk: Disk): Promise<string> {
+  const securityError = securityErrorOf(error);
+  if (securityError !== undefined) {
+    const isRejectedLogin = sasl !== undefined && String(securityError).includes('rejected the authentication');
+    if (isRejectedLogin) return describeLogin(flags);
+    const isAnonymous = tls === undefined && sasl === undefined;
+    return isAnonymous ? secureBrokerHint(disk) : '';
+  }
+  if (!isUnreachable(error) || !usesLocalBroker(flags)) return '';
+  return ' To start a cluster there, run `kafka-lite-cluster up`. For another cluster, use --bootstrap-server.';
 }
 
 function isUnreachable(error: unknown): boolean {

@@ -18,7 +18,10 @@ export async function dataFindings(path: string): Promise<Finding[]> {
       const advice = 'Stop the broker to verify its files. To check a running broker, use --meta or -b instead of --data.';
       return [{ what, level: 'fail', seen: `${path} is in use by ${holder}`, advice }];
     }
-    const showProgress = async (totalBytes: number) => (progress = await progressBar(path, totalBytes, formatBytes)).at;
+    const showProgress = async (totalBytes: number) => {
+      progress = await progressBar(path, totalBytes, formatBytes);
+      return progress.at;
+    };
     const { partitions, bytes, findings, setAside } = await verifyDirectory({ disk, clock, path, isCopy, showProgress });
     const summary: Finding = { what, level: 'ok', seen: `read ${formatBytes(bytes)} in ${pluralize(partitions, 'partition')} of ${path}` };
     if (partitions === 0) {

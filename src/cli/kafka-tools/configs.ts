@@ -113,7 +113,9 @@ async function describeUsers(cluster: Cluster, name: string | undefined): Promis
       `Quota configs for ${entityName === null ? 'the default user-principal' : `user-principal '${entityName}'`} are ${quotas.join(', ')}\n`,
     );
   }
-  for (const user of name === '' ? [] : await findUsers(cluster, name === undefined ? [] : [name])) {
+  // The default user has no credentials.
+  if (name === '') return;
+  for (const user of await findUsers(cluster, name === undefined ? [] : [name])) {
     const credentials = user.credentials.map(({ mechanism, iterations }) => `${mechanism}=iterations=${iterations}`);
     print(`SCRAM credential configs for user-principal '${user.name}' are ${credentials.join(', ')}\n`);
   }

@@ -61,8 +61,9 @@ async function create(cluster: Cluster, args: ToolArguments): Promise<void> {
 
 async function describe(cluster: Cluster, args: ToolArguments): Promise<void> {
   const names = await requireMatches(cluster, args, args.get('topic'));
+  if (names.length === 0) return;
   const filters = Object.entries(partitionFilters).flatMap(([option, filter]) => (args.has(option) ? [filter] : []));
-  for (const { name, id, partitions } of names.length === 0 ? [] : await describeTopics(cluster, names)) {
+  for (const { name, id, partitions } of await describeTopics(cluster, names)) {
     if (filters.length === 0) {
       const settings = (await describeSettings(cluster, { kind: 'topic', name })).filter(({ source }) => source !== 'default');
       const configs = settings.map((setting) => `${setting.name}=${setting.value}`);

@@ -29,7 +29,7 @@ import { type ClusterPlan, planCluster, type UpFlags } from './up-options.ts';
  */
 export async function prepareCluster(flags: UpFlags, platform: Platform): Promise<ClusterPlan> {
   await checkBucketFlags(flags);
-  if (flags.restoreIfEmpty) checkRestoreIfEmpty(flags, false);
+  if (flags.restoreIfEmpty) checkRestoreIfEmpty(flags, { hasPeers: false });
   // An invalid --count is reported below. With a smaller count than before, the cluster has more brokers than `up` starts.
   const count = Number(flags.count);
   const hasMore = () => !flags.memory && idsWithData(platform.disk, flags.data ?? defaultDataDirectory).some((id) => id > count);

@@ -234,7 +234,9 @@ export class GroupConsumer {
         this.#scheduleTopicCheck();
         return undefined;
       }
-      const committed = new Map((await committedOffsets(cluster, groupId, true)).map((each) => [nameOf(each), each.offset]));
+      const committed = new Map(
+        (await committedOffsets(cluster, groupId, { requireStable: true })).map((each) => [nameOf(each), each.offset]),
+      );
       const targets = partitions.map((each) => ({ topic, ...each }));
       const starts = await findOffsetsOrThrow(cluster, targets, earliestTimestamp);
       return targets.map((target, index) => new Position(target, committed.get(nameOf(target)) ?? starts[index]!.offset));

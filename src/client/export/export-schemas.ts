@@ -42,7 +42,8 @@ export class ExportSchemas {
       const seen = firstRecords.map((each) => each[part]).filter((each) => each !== undefined && 'json' in each);
       const messages = new Set(seen.length === 0 ? [undefined] : seen.map(({ schema }) => schema.message));
       const types: (ValueType | undefined)[] = [];
-      for (const id of (await this.#access.hasRegistry()) ? await this.#decoder.findOwnIds(this.#topic, part) : []) {
+      const ids = (await this.#access.hasRegistry()) ? await this.#decoder.findOwnIds(this.#topic, part) : [];
+      for (const id of ids) {
         const schema = schemaOf(await this.#decoder.lookUp(this.#topic, part, id));
         if (schema !== undefined) for (const message of messages) types.push(this.#typeOf(schema, message));
       }

@@ -152,8 +152,11 @@ function parseTime(text: string): bigint | undefined {
   );
 }
 
+/** NaN if the values have no order. */
 function orderOf(a: string | number | bigint, b: typeof a): number {
-  return a < b ? -1 : a > b ? 1 : a >= b ? 0 : Number.NaN;
+  if (a < b) return -1;
+  if (a > b) return 1;
+  return a >= b ? 0 : Number.NaN;
 }
 
 function isOrdered(order: number, operator: '<' | '<=' | '>' | '>='): boolean {

@@ -33,10 +33,10 @@ const nonMember: Committer = { memberId: '', memberEpoch: -1 };
 
 /**
  * Fetches all committed offsets of a group, sorted by partition. Returns an empty list if the group does not exist.
- * @param requireStable whether to wait for open transactions that may change the offsets (KIP-447)
+ * @param options.requireStable whether to wait for open transactions that may change the offsets (KIP-447)
  * @throws KafkaError, NetworkError
  */
-export async function committedOffsets(cluster: Cluster, groupId: string, requireStable = false): Promise<CommittedOffset[]> {
+export async function committedOffsets(cluster: Cluster, groupId: string, { requireStable = false } = {}): Promise<CommittedOffset[]> {
   const { response } = await sendToCoordinator(
     cluster,
     groupId,

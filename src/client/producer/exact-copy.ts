@@ -66,7 +66,7 @@ export class ExactCopy {
     // Fence an earlier run before reading the progress. Otherwise the earlier run could still commit records, and this run would copy them
     // again.
     const transactions = await Transactions.start(cluster, name);
-    const committed = (await committedOffsets(cluster, name, true)).filter(({ topic }) => topic === target.name);
+    const committed = (await committedOffsets(cluster, name, { requireStable: true })).filter(({ topic }) => topic === target.name);
     const conflicting = committed.find(({ metadata }) => source !== undefined && metadata !== '' && metadata !== source);
     if (conflicting !== undefined)
       throw new CopyRejected(

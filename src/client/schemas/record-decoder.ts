@@ -88,7 +88,10 @@ export class RecordDecoder {
     const now = clock.monotonic();
     const { last, misses } = state;
     if (last?.id === id && last.topic === topic && now < last.until) return last.found;
-    const remember = (found: SchemaLookup) => (state.last = { topic, id, found, until: clock.monotonic() + reuseMs }).found;
+    const remember = (found: SchemaLookup) => {
+      state.last = { topic, id, found, until: clock.monotonic() + reuseMs };
+      return found;
+    };
     // Until there is a registry, nothing asks for the context.
     const context = this.#codecs && this.#access.contextOf(topic);
     if (context instanceof Promise) return context.then(() => this.lookUp(topic, part, id));
@@ -116,7 +119,8 @@ export class RecordDecoder {
     let entry = this.#ownIds.get(subject);
     if (entry === undefined || now >= entry.until) {
       const ids = this.#listIds(topic, subject).then((listed): ReadonlySet<SchemaId> => (entry!.ids = new Set(listed)));
-      this.#ownIds.set(subject, (entry = { ids, until: now + ownIdsTtlMs }));
+      entry = { ids, until: now + ownIdsTtlMs };
+      this.#ownIds.set(subject, entry);
     }
     return entry.ids;
   }

@@ -73,7 +73,8 @@ export class RecordEncoder {
   isChosen(part: RecordPart): boolean {
     const { encode, [part]: choice } = this.#options;
     if (encode === false) return false;
-    return Object.values(choice).some((each) => each !== undefined) || (encode === true && (part === 'value' || !!this.#schemas.key));
+    if (!isEmptyChoice(choice)) return true;
+    return encode === true && (part === 'value' || this.#schemas.key !== undefined);
   }
 
   /** Finds the schemas of the topic. Call it again to get new versions. @throws RegistryError */
@@ -109,7 +110,7 @@ export class RecordEncoder {
     return schema !== undefined && !this.isChosen(part);
   }
 
-  /** The cached latest version can be a second old, so a mismatch is confirmed with the current one. */
+  /** Confirms a mismatch with the current schema, because the cached latest version can be a second old. */
   *#encodeWithOwnSchema(record: ParsedRecord, part: RecordPart, given: GivenJson): Task<ParsedRecord> {
     const { id, version, message } = this.#options[part];
     const access = this.#access;
@@ -125,20 +126,21 @@ export class RecordEncoder {
       return yield* encodeWith(this.#schemas[part]!);
     } catch (error) {
       if (id !== undefined || version !== undefined) throw error;
-      const current = yield* wait(this.#findSchema(part, true).catch(ignoreError));
+      const current = yield* wait(this.#findSchema(part, { isCurrent: true }).catch(ignoreError));
       if (current === undefined || current.schema === this.#schemas[part]?.schema) throw error;
-      return yield* encodeWith((this.#schemas[part] = current));
+      this.#schemas[part] = current;
+      return yield* encodeWith(current);
     }
   }
 
-  async #findSchema(part: RecordPart, isCurrent = false): Promise<Codec | undefined> {
+  async #findSchema(part: RecordPart, { isCurrent = false } = {}): Promise<Codec | undefined> {
     const { topic, encode, [part]: choice } = this.#options;
     const { id, subject: name = `${topic}-${part}`, version } = choice;
     if (id !== undefined) return this.#findById(id);
     const codecs = await this.#codecs();
     const context = codecs === undefined ? defaultContext : await this.#access.contextOf(topic);
     const subject = subjectOfReference(name, qualifySubject(context, ''));
-    const isRequired = Object.values(choice).some((each) => each !== undefined) || (encode === true && part === 'value');
+    const isRequired = !isEmptyChoice(choice) || (encode === true && part === 'value');
     const codec = await codecs?.findVersion(subject, version ?? 'latest', { isCurrent });
     if (codec !== undefined && (await this.#access.mayRead(codec, topic))) return checkContext(codec, topic, context);
     // The subject can be an alias of one that the writer may not read. Plain JSON would then break the readers of the topic.
@@ -164,7 +166,11 @@ export function asGivenText(bytes: Buffer | null): GivenJson | undefined {
   return bytes !== null && isUtf8(bytes) ? { text: bytes.toString('utf8'), isText: true } : undefined;
 }
 
-/** An id of another context would mean another schema to the readers of the topic. */
+function isEmptyChoice(choice: SchemaChoice): boolean {
+  return Object.values(choice).every((each) => each === undefined);
+}
+
+/** Rejects a schema of another context, because its id would mean another schema to the readers of the topic. */
 function checkContext(codec: Codec, topic: string, context: string): Codec {
   const [subject] = codec.subjects;
   if (splitSubject(subject!).context === context) return codec;

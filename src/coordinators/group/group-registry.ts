@@ -121,7 +121,8 @@ export class GroupRegistry {
     let group = this.#groups.get(groupId);
     if (!(group instanceof GroupType)) {
       if (record.value === null) return;
-      this.addOrReplace((group = new GroupType(groupId, this.#now)));
+      group = new GroupType(groupId, this.#now);
+      this.addOrReplace(group);
     }
     (group as InstanceType<typeof GroupType>).apply(record, this.#now);
     if (isGroupRecord && record.value === null) this.#delete(groupId);

@@ -45,6 +45,18 @@ export interface PositionedBatch {
   readonly batch: TopicBatch;
 }
 
+/** A range of offsets whose records no longer exist, and the position of the reader in its partition. */
+export interface PositionedGap {
+  readonly position: ReadPosition;
+  readonly gap: RecordGap;
+}
+
+/** The memory of one fetch: what it has reserved, and how much of that its decoded records use. */
+interface FetchMemory {
+  reservedBytes: number;
+  usedBytes: number;
+}
+
 /** Fetched batches of a partition that were not read yet. */
 interface UnreadBatches {
   readonly position: ReadPosition;
@@ -87,7 +99,7 @@ export class LogBatches {
   }
 
   /** Fetches the next batches of these partitions. Returns the ranges of offsets whose records no longer exist. */
-  async fetch(positions: readonly ReadPosition[]): Promise<{ position: ReadPosition; gap: RecordGap }[]> {
+  async fetch(positions: readonly ReadPosition[]): Promise<PositionedGap[]> {
     const { cluster, memory, search } = this.#options;
     const prefetched = await this.#ahead.take(positions);
     const reservedBytes = Math.max(this.#settings.maxBytes, prefetched === undefined ? this.#neededBytes : 0);
@@ -102,8 +114,8 @@ export class LogBatches {
       memory.release(reservedBytes);
       return [];
     }
-    const gaps: { position: ReadPosition; gap: RecordGap }[] = [];
-    const room = { reservedBytes, usedBytes: 0 };
+    const gaps: PositionedGap[] = [];
+    const room: FetchMemory = { reservedBytes, usedBytes: 0 };
     this.#neededBytes = 0;
     try {
       const outcomes = prefetched ?? (await readPartitions(cluster, positions, this.#settings));
@@ -151,12 +163,7 @@ export class LogBatches {
   }
 
   /** Decodes and adds the fetched batches of a partition. If there is no memory for their records, they are fetched again later. */
-  async #add(
-    position: ReadPosition,
-    { fetched, isAtEnd }: FetchedBatches,
-    maxBytes: number,
-    room: { reservedBytes: number; usedBytes: number },
-  ): Promise<void> {
+  async #add(position: ReadPosition, { fetched, isAtEnd }: FetchedBatches, maxBytes: number, room: FetchMemory): Promise<void> {
     const { cluster, memory, search, limit, isolation } = this.#options;
     const { lastStableOffset, highWatermark } = fetched;
     position.unstable = lastStableOffset >= 0n && lastStableOffset < highWatermark ? { lastStableOffset, highWatermark } : undefined;

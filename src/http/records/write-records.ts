@@ -51,7 +51,7 @@ export async function writeRecords(
 ): Promise<unknown> {
   authorize(context, 'write', { topic: name });
   await afterEarlierRequests(request.raw);
-  const topic = await findExistingTopic(name, context, true);
+  const topic = await findExistingTopic(name, context, { mayCreate: true });
   const encoder = new RequestEncoder(topic.name, query, context);
   if (!isNdjson(request.headers)) return writeBody({ topic, query, encoder, context, request, reply });
   rejectForStreams(request, query);

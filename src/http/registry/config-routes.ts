@@ -145,13 +145,13 @@ function routesOfScope(scope: 'Global' | 'Subject'): Route[] {
   ];
 }
 
-/** The end of an import shows in which contexts a topic has subjects, as a takeover does. */
+/** Changes a mode. If that ends an import, stores in which contexts each topic has subjects, as a takeover does. */
 async function changeMode<Result>(
   context: RegistryContext,
   subject: string | undefined,
   describe: () => string,
   change: () => Promise<Result>,
-) {
+): Promise<Result> {
   const isImport = async () =>
     context.broker !== undefined && (await context.registry.getMode(subject, { defaultToGlobal: true })) === 'IMPORT';
   const wasImport = await isImport();
@@ -161,9 +161,14 @@ async function changeMode<Result>(
 }
 
 /** The key of the level is `compatibility`. Responses call it `compatibilityLevel`, so users send that too. */
-function parseConfig({ compatibilityLevel, compatibility = compatibilityLevel, compatibilityPolicy, ...rest }: Static<typeof ConfigJson>) {
+function parseConfig({
+  compatibilityLevel,
+  compatibility = compatibilityLevel,
+  compatibilityPolicy,
+  ...rest
+}: Static<typeof ConfigJson>): ConfigChange {
   const error = 'INVALID_COMPATIBILITY_LEVEL';
-  const config: ConfigChange = {
+  return {
     ...(compatibility !== undefined && {
       compatibilityLevel: compatibility === null ? null : parseName(compatibility, compatibilityLevels, 'compatibility level', error),
     }),
@@ -173,5 +178,4 @@ function parseConfig({ compatibilityLevel, compatibility = compatibilityLevel, c
     }),
     ...rest,
   };
-  return config;
 }

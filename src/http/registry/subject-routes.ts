@@ -223,10 +223,12 @@ async function isNewContext(context: string, registry: SchemaRegistry): Promise<
 }
 
 /** Checks that the client may read the references. Clients send 0 or -1 for an absent id or version. */
-async function readRequest({ id = 0, version = 0, ...content }: Static<typeof SchemaRequestJson>, { rights }: RegistryContext) {
+async function readRequest(
+  { id = 0, version = 0, ...content }: Static<typeof SchemaRequestJson>,
+  { rights }: RegistryContext,
+): Promise<SchemaRequest> {
   await rights.authorizeAll('read', content.references?.map(({ subject }) => subject) ?? []);
-  const request: SchemaRequest = { ...content, ...(id > 0 && { id }), ...(version > 0 && { version }) };
-  return request;
+  return { ...content, ...(id > 0 && { id }), ...(version > 0 && { version }) };
 }
 
 /** @throws RegistryError INVALID_VERSION */

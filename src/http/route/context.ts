@@ -81,11 +81,11 @@ export async function refreshTopics({ cluster }: RouteContext): Promise<void> {
 
 /**
  * Finds a topic by name. Waits if a Kafka client is creating it at the moment.
- * @param mayCreate whether to create a missing topic, if auto.create.topics.enable is true and the client is authorized
+ * @param options.mayCreate whether to create a missing topic, if auto.create.topics.enable is true and the client is authorized
  * @throws HttpProblem 404 if the topic does not exist; 503 if this broker has lost contact with the controller, so that its metadata may
  * lack a new topic
  */
-export async function findExistingTopic(name: string, { cluster }: RouteContext, mayCreate = false): Promise<KnownTopic> {
+export async function findExistingTopic(name: string, { cluster }: RouteContext, { mayCreate = false } = {}): Promise<KnownTopic> {
   const known = cluster.metadata.topics.byName(name);
   if (known !== undefined) return known;
   const { topics } = await cluster

@@ -9,6 +9,7 @@ import type { ControllerState, Decision } from './state.ts';
 import { uncleanRecoveryRecords } from './unclean-recovery.ts';
 
 type HeartbeatResponse = BrokerHeartbeatResponseInput;
+type Respond = (status: { isFenced: boolean; shouldShutDown?: boolean }) => HeartbeatResponse;
 
 /** Creates the response to a rejected heartbeat. */
 function rejectedHeartbeat(errorCode: ErrorName): HeartbeatResponse {
@@ -30,7 +31,7 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
   const intent = { joining: joining ? { cordoned } : undefined, stopping: request.wantShutDown, mayVote: request.mayVote };
   state.sessions.renew(broker.id, broker.epoch, request.currentMetadataOffset, intent, now);
   state.sessions.reportLogs(broker.id, request.logPositions);
-  const respond = (isFenced: boolean, shouldShutDown: boolean): HeartbeatResponse => ({
+  const respond: Respond = ({ isFenced, shouldShutDown = false }) => ({
     throttleTimeMs: 0,
     errorCode: 'NONE',
     isCaughtUp,
@@ -38,18 +39,18 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
     shouldShutDown,
   });
   if (request.wantShutDown) return yield* continueControlledShutdown(state, broker, respond, now);
-  if (wantFence) return { records: yield* fencingRecords(state, broker.fenced ? [] : [broker]), response: respond(true, false) };
+  if (wantFence) return { records: yield* fencingRecords(state, broker.fenced ? [] : [broker]), response: respond({ isFenced: true }) };
   if (joining && request.currentMetadataOffset >= state.offsetToUnfence(broker.id)) {
-    if (waitsForStartingBrokers(state, now)) return { records: [], response: respond(true, false) };
-    return { records: yield* unfencingRecords(state, findJoiningBrokers(state, now)), response: respond(false, false) };
+    if (waitsForStartingBrokers(state, now)) return { records: [], response: respond({ isFenced: true }) };
+    return { records: yield* unfencingRecords(state, findJoiningBrokers(state, now)), response: respond({ isFenced: false }) };
   }
   const failed = yield* directoryFailureRecords(state, broker, request.offlineLogDirs);
   const records = failed.length > 0 || broker.fenced ? failed : yield* cordonRecords(state, broker, cordoned);
-  if (records.length > 0) return { records, response: respond(broker.fenced, false) };
+  if (records.length > 0) return { records, response: respond({ isFenced: broker.fenced }) };
   const elections = yield* uncleanRecoveryRecords(state, request.logPositions);
   const message = 'no replica is known to have all committed records: electing the replica with the most recent log';
   const warnings = elections.length === 0 ? [] : [{ fields: { partitions: elections.length }, message }];
-  return { records: elections, response: respond(broker.fenced, false), warnings };
+  return { records: elections, response: respond({ isFenced: broker.fenced }), warnings };
 }
 
 /**
@@ -59,17 +60,23 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
 function* continueControlledShutdown(
   state: ControllerState,
   broker: BrokerImage,
-  respond: (isFenced: boolean, shouldShutDown: boolean) => HeartbeatResponse,
+  respond: Respond,
   now: number,
 ): Steps<Decision<HeartbeatResponse>> {
-  if (broker.fenced) return { records: [], response: respond(true, true) };
+  if (broker.fenced) return { records: [], response: respond({ isFenced: true, shouldShutDown: true }) };
   const stopping = findStoppingBrokers(state, now);
   if (stopping !== undefined)
-    return { records: yield* fencingRecords(state, stopping, { inControlledShutdown: 1 }), response: respond(true, true) };
-  if (waitsForStoppingBrokers(state, broker, now)) return { records: [], response: respond(false, false) };
+    return {
+      records: yield* fencingRecords(state, stopping, { inControlledShutdown: 1 }),
+      response: respond({ isFenced: true, shouldShutDown: true }),
+    };
+  if (waitsForStoppingBrokers(state, broker, now)) return { records: [], response: respond({ isFenced: false }) };
   const handedOver = yield* leadershipTransferRecords(state, broker);
-  if (handedOver.length > 0) return { records: handedOver, response: respond(false, false) };
-  return { records: yield* fencingRecords(state, [broker], { inControlledShutdown: 1 }), response: respond(true, true) };
+  if (handedOver.length > 0) return { records: handedOver, response: respond({ isFenced: false }) };
+  return {
+    records: yield* fencingRecords(state, [broker], { inControlledShutdown: 1 }),
+    response: respond({ isFenced: true, shouldShutDown: true }),
+  };
 }
 
 function haveAllDirectoriesFailed(broker: BrokerImage, offline: readonly string[]): boolean {

@@ -35,8 +35,10 @@ let processRegistry: Registry | undefined;
 
 /** Reads the process_* and nodejs_* metrics of prom-client. */
 export async function readProcessMetrics(): Promise<MetricFamily[]> {
-  if (processRegistry === undefined)
-    collectDefaultMetrics({ register: (processRegistry = new Registry()), eventLoopMonitoringPrecision: samplingIntervalMs });
+  if (processRegistry === undefined) {
+    processRegistry = new Registry();
+    collectDefaultMetrics({ register: processRegistry, eventLoopMonitoringPrecision: samplingIntervalMs });
+  }
   const metrics = await processRegistry.getMetricsAsJSON();
   const families = metrics.map(({ name, help, type, ...rest }) => ({
     definition: { name, help, type: type as unknown as MetricDefinition['type'] },

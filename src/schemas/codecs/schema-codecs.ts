@@ -166,7 +166,8 @@ export class SchemaCodecs {
     const reading: Promise<void> = entry.reads.run().finally(() => {
       if (entry.reading === reading) entry.reading = undefined;
     });
-    return (entry.reading = reading);
+    entry.reading = reading;
+    return reading;
   }
 
   #entryOfId(id: SchemaId, context: string): Entry {

@@ -109,7 +109,9 @@ class ExampleSearch {
       return value !== undefined && members.set(name, value);
     };
     for (const name of new Set([...declared, ...required])) {
-      if ((required.has(name) || withOptional || members.size < minProperties) && !add(name) && required.has(name)) return undefined;
+      if (required.has(name)) {
+        if (!add(name)) return undefined;
+      } else if (withOptional || members.size < minProperties) add(name);
     }
     for (let count = members.size; count < minProperties; count++) add(`key${count + 1}`);
     return { type: 'object', at: 0, members };

@@ -95,7 +95,8 @@ export function* checkCompatibility(
 /** Gives a schema its canonical text. Applies the rules for new schemas, unless the subject already has it. */
 function* readCandidate(core: Core, wanted: RequestedSchema, existing: StoredVersion | undefined): Task<Candidate> {
   const { subject, content, isNormalized } = wanted;
-  for (const { subject: name, version } of existing === undefined ? (content.references ?? []) : []) {
+  const newReferences = existing === undefined ? content.references : undefined;
+  for (const { subject: name, version } of newReferences ?? []) {
     const referenced = subjectOfReference(name, subject);
     if (core.state.version(referenced, version)?.isDeleted) throw missingReference(referenced, version);
   }

@@ -179,7 +179,8 @@ export class RegistryState {
   #noteId(name: string, id: number): Map<number, StoredSchema> {
     let context = this.#contexts.get(name);
     if (context === undefined) {
-      this.#contexts.set(name, (context = { highestId: 0, schemas: new Map() }));
+      context = { highestId: 0, schemas: new Map() };
+      this.#contexts.set(name, context);
       this.#bytes += entryBytes + name.length;
     }
     context.highestId = Math.max(context.highestId, id);

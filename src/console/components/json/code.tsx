@@ -36,9 +36,8 @@ export function Code({ text, isJson, isProtobuf, matches }: CodeProps): JSX.Elem
     return pieces.length === 1 ? pieces[0] : pieces;
   };
   const parts: ComponentChildren[] = [];
-  for (const { index, 0: found, 1: string, 2: colon, 3: number } of isJson || isProtobuf
-    ? text.matchAll(isJson ? token : protobufToken)
-    : []) {
+  const tokens = isJson || isProtobuf ? text.matchAll(isJson ? token : protobufToken) : [];
+  for (const { index, 0: found, 1: string, 2: colon, 3: number } of tokens) {
     const kind = colon !== undefined ? 'key' : string !== undefined ? 'string' : number !== undefined ? 'number' : 'literal';
     parts.push(take(index), <span class={`json-${kind}`}>{take(index + found.length)}</span>);
   }

@@ -15,8 +15,9 @@ export function Shortcuts({ pages }: { pages: readonly PageLink[] }): JSX.Elemen
   useEffect(() => {
     const handle = (event: KeyboardEvent) => {
       const isPaletteKey = (event.ctrlKey || event.metaKey) && event.key.toLowerCase() === 'k';
+      const hasModifier = event.ctrlKey || event.metaKey || event.altKey;
       // Other shortcuts are single keys. Ignore them while the user types in a text field.
-      if (!isPaletteKey && (event.ctrlKey || event.metaKey || event.altKey || isTextControl(event.target))) return;
+      if (!isPaletteKey && (hasModifier || isTextControl(event.target))) return;
       if (document.querySelector('dialog[open]') !== null) return;
       if (isPaletteKey) show('palette');
       else if (event.key === '?') show('help');

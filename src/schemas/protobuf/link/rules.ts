@@ -78,7 +78,8 @@ export function checkField(field: Field, report: Report): void {
     report(`only proto2 has required fields, and extensions are never required. Remove "required" from ${name}.`, at);
   if (label === 'optional' && file.syntax === 'editions') report(`editions have no label "optional". Remove it from ${name}.`, at);
   if (field.isGroup && !file.isProto2) report(`only proto2 has groups. Make ${name} a message and a field.`, at);
-  if (field.enum?.isClosed && extendee === undefined && (file.syntax === 'proto3' || !(field.hasPresence || field.isRepeated)))
+  const needsOpenEnum = extendee === undefined && (file.syntax === 'proto3' || !(field.hasPresence || field.isRepeated));
+  if (field.enum?.isClosed && needsOpenEnum)
     report(`field ${name} cannot use ${field.enum.fullName}, which is a closed enum, as in proto2. Use an open enum.`, at);
   if (field.parent?.owner?.isMap && (field.enum?.values[0]?.number ?? 0) !== 0)
     report(`the first value of enum ${field.enum!.fullName} must be 0, because a map uses the enum. Add such a value.`, at);

@@ -45,7 +45,9 @@ export function createExample(root: Message): MessageValue {
     if (enumType !== undefined) return (enumType.values.find(({ number }) => number !== 0) ?? enumType.values[0])?.number;
     if (scalar === undefined) return undefined;
     if (scalar.range !== undefined) return typeof scalar.zero === 'bigint' ? 1n : 1;
-    return scalar.name === 'string' ? name : scalar.name === 'bytes' ? Buffer.from(name) : scalar.name === 'bool' ? true : 1.5;
+    if (scalar.name === 'string') return name;
+    if (scalar.name === 'bytes') return Buffer.from(name);
+    return scalar.name === 'bool' ? true : 1.5;
   }
 
   return messageOf(root);

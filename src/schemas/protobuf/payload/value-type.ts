@@ -9,8 +9,11 @@ export function valueTypeOf(message: Message, expansion = new TypeExpansion()): 
   if (form?.kind === 'text')
     return message.fullName === 'google.protobuf.Timestamp' ? { kind: 'timestamp', digits: 9 } : { kind: 'string' };
   if (form !== undefined) return form.kind === 'wrapper' && message.fields[0]!.scalar ? typeOfScalar(message.fields[0]!.scalar) : jsonType;
-  const typeOfItem = ({ scalar, message: inner, enum: enumType }: Field): ValueType =>
-    scalar ? typeOfScalar(scalar) : inner ? valueTypeOf(inner, expansion) : enumType ? { kind: 'string' } : jsonType;
+  const typeOfItem = ({ scalar, message: inner, enum: enumType }: Field): ValueType => {
+    if (scalar) return typeOfScalar(scalar);
+    if (inner) return valueTypeOf(inner, expansion);
+    return enumType ? { kind: 'string' } : jsonType;
+  };
   const typeOfField = (field: Field): ValueType => {
     if (field.isMap) return { kind: 'map', items: typeOfItem(field.message!.fieldsByNumber.get(2)!) };
     return field.isRepeated ? { kind: 'list', items: typeOfItem(field) } : typeOfItem(field);

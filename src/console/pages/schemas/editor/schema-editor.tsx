@@ -53,14 +53,7 @@ export function SchemaEditor({ subject: fixedSubject, base, onSaved, onClose }: 
     setContent({ ...content, schemaType: type, schema: schema === templates[schemaType] ? templates[type] : schema });
   const readFile = async (file: File | undefined) => {
     if (file === undefined) return;
-    const type = file.name.endsWith('.proto')
-      ? 'PROTOBUF'
-      : file.name.endsWith('.avsc')
-        ? 'AVRO'
-        : schemaType === 'PROTOBUF'
-          ? 'JSON'
-          : schemaType;
-    setContent({ ...content, schemaType: type, schema: await file.text() });
+    setContent({ ...content, schemaType: schemaTypeOfFile(file.name, schemaType), schema: await file.text() });
   };
   const goTo = (position: Position) => {
     const element = area.current!;
@@ -133,4 +126,11 @@ export function SchemaEditor({ subject: fixedSubject, base, onSaved, onClose }: 
       </div>
     </Dialog>
   );
+}
+
+/** Guesses the format by the name of a file. Other files are taken as JSON text, which can be Avro or JSON Schema. */
+function schemaTypeOfFile(name: string, selected: SchemaType): SchemaType {
+  if (name.endsWith('.proto')) return 'PROTOBUF';
+  if (name.endsWith('.avsc')) return 'AVRO';
+  return selected === 'PROTOBUF' ? 'JSON' : selected;
 }

@@ -38,7 +38,8 @@ export class SubscriberPools {
       const { topicIds } = member.member;
       let pool = this.#bySubscription.get(topicIds);
       if (pool === undefined) {
-        this.#bySubscription.set(topicIds, (pool = new Pool()));
+        pool = new Pool();
+        this.#bySubscription.set(topicIds, pool);
         for (const topicId of topicIds) getOrInsert(this.#byTopic, topicId, () => []).push(pool);
       }
       pool.add(member);

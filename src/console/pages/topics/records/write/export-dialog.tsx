@@ -31,7 +31,8 @@ export default function ExportDialog({ query, onClose }: { query: ExportQuery; o
   };
   const run = async () => {
     const file = await openFile(`${query.topic}.${format}`);
-    const { signal } = (running.current = new AbortController());
+    running.current = new AbortController();
+    const { signal } = running.current;
     try {
       const records = await exportQuery({
         query,
