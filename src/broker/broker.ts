@@ -1,32 +1,27 @@
 import { channel } from 'node:diagnostics_channel';
-import { ControllerService, emptyImage, MetadataLoader } from '#metadata';
+import { ControllerService, MetadataLoader } from '#metadata';
 import { awaitLater } from '#platform';
 import { loadCrc32c } from '#protocol';
 import { awaitTopics } from '#protocol/extensions/await-topics.ts';
 import type { Raft } from '#raft';
 import type { LocalPartitions, ReplicaManager } from '#replication';
-import { BrokerActivity } from './activity/activity.ts';
-import { BrokerHistory } from './activity/broker-history.ts';
-import { readBrokerCounters } from './activity/broker-metrics.ts';
 import { EventLog } from './activity/event-log.ts';
 import { GroupHistories } from './activity/group-histories.ts';
-import { HistorySampler } from './activity/history.ts';
-import { createReportReader, type ReportReader } from './activity/report-request.ts';
+import type { HistorySampler } from './activity/history.ts';
+import { type Activity, createActivity } from './activity/index.ts';
 import type { BrokerOptions, HttpListener } from './broker-options.ts';
 import { type BrokerParts, closeBrokerParts, openBrokerParts } from './broker-parts.ts';
-import { BackupService } from './bucket/backup-service.ts';
-import { readClaim } from './bucket/stored-ownership.ts';
+import type { BackupService } from './bucket/backup-service.ts';
+import { createBackup } from './bucket/index.ts';
 import { sendTieredStart } from './bucket/tiering.ts';
 import { createFeatures, type Features } from './features.ts';
 import { GoalService } from './goals/goal-runner.ts';
 import { createHttpBackend } from './http-backend.ts';
 import { ClientAddresses } from './listeners/client-addresses.ts';
 import { findListenersOnlyForBrokers } from './listeners/listeners.ts';
-import { createAuthorizer } from './logins/create-authorizer.ts';
-import { createClientLogins } from './logins/create-client-logins.ts';
+import { createLogins } from './logins/index.ts';
 import type { AdvertisedCluster } from './membership/advertised-controller.ts';
 import { joinQuorum } from './membership/auto-join-quorum.ts';
-import { createBrokerAuthenticator } from './membership/broker-authentication.ts';
 import type { BrokerStatus } from './membership/broker-status.ts';
 import { Membership } from './membership/membership.ts';
 import { SafeToStop } from './membership/safe-to-stop.ts';
@@ -227,17 +222,7 @@ export class Broker {
       addressOf: (brokerId, local) => addresses.of(brokerId, local),
     };
 
-    // Security
-    const authorizer = createAuthorizer(configs, audit, image);
-    const brokerAuthenticator = createBrokerAuthenticator(
-      { ...options, audit, image, authorizer, catchUpGate, hasController: () => status.hasController },
-      parts,
-    );
-    const clientLogins = createClientLogins(
-      platform,
-      { configs, servers, log: log.child({ part: 'security' }) },
-      { audit, problems, brokers: brokerAuthenticator, brokerLogins: parts.credentials.logins, catchUpGate, loader },
-    );
+    const { authorizer, brokerAuthenticator, clientLogins } = createLogins(options, parts, { loader, catchUpGate, status });
 
     // Requests
     const events = new EventLog({ nodeId, clock, isController });
@@ -251,22 +236,13 @@ export class Broker {
       },
     });
     const shared = { clock, log, audit, configs, memory, quotas, logDirectory, raft, controller, authorizer, clientLogins };
-    const backup: BackupService = new BackupService({
-      ...shared,
-      nodeId,
-      bucket: options.bucket,
-      claim: options.bucket && readClaim(platform.disk, config.directory),
-      isSecure: configs.hasAuthorizer || servers.some(({ listener }) => listener.protocol !== 'PLAINTEXT'),
-      isRegistered: () => membership.isRegisteredIn(image()),
-      whenRunning: () => membership.whenRunning(),
-      tieredCacheBytes: settings.memory.tieredCacheBytes,
-      random: random.fork('bucket'),
-      log: log.child({ part: 'bucket' }),
+    const backup: BackupService = createBackup(options, parts, {
       image,
+      controller,
       replicaManager,
+      membership,
       cluster: () => this.cluster,
-      readBacklog: (brokerId) => readReport(brokerId, 'backup', {}),
-      onFatalError,
+      readBacklog: (brokerId) => activity.readReport(brokerId, 'backup', {}),
     });
     this.backup = backup;
     status.backup = backup;
@@ -303,7 +279,7 @@ export class Broker {
       newTopics,
       brokerAuthenticator,
       certificates: options.certificates,
-      activity: { report: (name, query) => activity.report(name, query) },
+      activity: { report: (name, query) => activity.reports.report(name, query) },
       groupHistories,
       hasBrokerSession: () => status.hasBrokerSession,
       allocateProducerIds: () => allocateProducerIdBlock(channel, { brokerId: nodeId, brokerEpoch: membership.brokerEpoch }),
@@ -342,19 +318,6 @@ export class Broker {
       state: () => status.state,
       clusterWarnings: () => status.clusterWarnings(),
     });
-    const memoryLimitBytes = configs.brokerNumber(emptyImage, 'memory.max.bytes') || platform.memoryBytes;
-    const history = new BrokerHistory(clock, () => readBrokerCounters(telemetry));
-    const activity: BrokerActivity = new BrokerActivity({
-      clock,
-      telemetry,
-      servers,
-      memoryLimitBytes,
-      problems,
-      events,
-      history,
-      shareSessions: features.share.sessions,
-      fetchPositions: features.fetchPositions,
-    });
     this.telemetry = telemetry;
     this.cluster = new LocalCluster({
       ...cluster,
@@ -364,8 +327,15 @@ export class Broker {
       isController,
       decompression: parts.memory.decompression,
     });
-    const readReport: ReportReader = createReportReader({ cluster: this.cluster, activity, client });
-    this.#history = new HistorySampler({ telemetry, cluster: this.cluster, log, broker: history, groups: groupHistories, readReport });
+    const activity: Activity = createActivity(options, parts, {
+      cluster: this.cluster,
+      telemetry,
+      events,
+      groupHistories,
+      shareSessions: features.share.sessions,
+      fetchPositions: features.fetchPositions,
+    });
+    this.#history = activity.sampler;
     const safeToStop = new SafeToStop({ nodeId, cluster: this.cluster, raft, configs, maxSilenceMs: settings.raft.fetchTimeoutMs! });
     this.#http = options.http?.(
       createHttpBackend({
@@ -376,7 +346,7 @@ export class Broker {
         safeToStop,
         schemas: features.schemas,
         telemetry,
-        readReport,
+        readReport: activity.readReport,
         isOnlyForBrokers,
       }),
     );

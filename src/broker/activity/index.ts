@@ -1,9 +1,19 @@
+import { emptyImage } from '#metadata';
 import { KafkaError } from '#protocol';
 import { type ActivityReports, brokerReport } from '#protocol/extensions/broker-report.ts';
 import { describeGroupHistory } from '#protocol/extensions/group-history.ts';
+import type { BrokerOptions } from '../broker-options.ts';
+import type { BrokerParts } from '../broker-parts.ts';
 import { handler } from '../requests/handler.ts';
+import type { LocalCluster } from '../requests/local-cluster.ts';
 import { anyBroker } from '../requests/sender.ts';
 import type { Uses } from '../services.ts';
+import { BrokerActivity, type BrokerActivityOptions, type ReportSource } from './activity.ts';
+import { BrokerHistory } from './broker-history.ts';
+import { readBrokerCounters } from './broker-metrics.ts';
+import type { GroupHistories } from './group-histories.ts';
+import { HistorySampler } from './history.ts';
+import { createReportReader, type ReportReader } from './report-request.ts';
 
 /** BrokerReport: returns a report about this broker to the broker that serves the web console. */
 const handleBrokerReport = handler(
@@ -32,6 +42,34 @@ const handleDescribeGroupHistory = handler(
 
 /** Handlers for the web console, and for the diagnosis of lag. */
 export const activityHandlers = [handleBrokerReport, handleDescribeGroupHistory];
+
+interface ActivityDependencies extends Pick<BrokerActivityOptions, 'telemetry' | 'events' | 'shareSessions' | 'fetchPositions'> {
+  readonly cluster: LocalCluster;
+  readonly groupHistories: GroupHistories;
+}
+
+export interface Activity {
+  /** The reports of this broker. */
+  readonly reports: ReportSource;
+  readonly readReport: ReportReader;
+  readonly sampler: HistorySampler;
+}
+
+/** Builds the reports and the history of a broker. Call it after all other features, because it reports on them. */
+export function createActivity(
+  { platform }: BrokerOptions,
+  { log, configs, servers, problems, client }: BrokerParts,
+  { cluster, groupHistories, ...sources }: ActivityDependencies,
+): Activity {
+  const { clock } = platform;
+  const { telemetry } = sources;
+  const memoryLimitBytes = configs.brokerNumber(emptyImage, 'memory.max.bytes') || platform.memoryBytes;
+  const history = new BrokerHistory(clock, () => readBrokerCounters(telemetry));
+  const reports = new BrokerActivity({ ...sources, clock, servers, memoryLimitBytes, problems, history });
+  const readReport = createReportReader({ cluster, activity: reports, client });
+  const sampler = new HistorySampler({ telemetry, cluster, log, broker: history, groups: groupHistories, readReport });
+  return { reports, readReport, sampler };
+}
 
 /** @throws KafkaError INVALID_REQUEST */
 function parseQuery(query: Buffer): object {

@@ -1,7 +1,12 @@
 import { awaitBackup, takeBackupCut } from '#protocol/extensions/backup.ts';
 import { describeBackup } from '#protocol/extensions/describe-backup.ts';
+import type { BrokerOptions } from '../broker-options.ts';
+import type { BrokerParts } from '../broker-parts.ts';
+import type { Membership } from '../membership/membership.ts';
 import { handler } from '../requests/handler.ts';
 import type { Uses } from '../services.ts';
+import { BackupService, type BackupServiceOptions } from './backup-service.ts';
+import { readClaim } from './stored-ownership.ts';
 
 const handleTakeBackupCut = handler(
   takeBackupCut,
@@ -22,3 +27,33 @@ const handleDescribeBackup = handler(
 );
 
 export const backupHandlers = [handleTakeBackupCut, handleAwaitBackup, handleDescribeBackup];
+
+interface BackupDependencies extends Pick<BackupServiceOptions, 'image' | 'controller' | 'replicaManager' | 'cluster' | 'readBacklog'> {
+  readonly membership: Membership;
+}
+
+/** Builds the service for backup and tiering. A broker without a bucket has one too. */
+export function createBackup(
+  { platform, config, bucket, onFatal }: BrokerOptions,
+  { log, configs, settings, memory, logDirectory, servers, raft }: BrokerParts,
+  { membership, ...dependencies }: BackupDependencies,
+): BackupService {
+  return new BackupService({
+    ...dependencies,
+    nodeId: config.nodeId,
+    clock: platform.clock,
+    random: platform.random.fork('bucket'),
+    log: log.child({ part: 'bucket' }),
+    configs,
+    memory,
+    logDirectory,
+    raft,
+    bucket,
+    claim: bucket && readClaim(platform.disk, config.directory),
+    isSecure: configs.hasAuthorizer || servers.some(({ listener }) => listener.protocol !== 'PLAINTEXT'),
+    isRegistered: () => membership.isRegisteredIn(dependencies.image()),
+    whenRunning: () => membership.whenRunning(),
+    tieredCacheBytes: settings.memory.tieredCacheBytes,
+    onFatalError: onFatal,
+  });
+}

@@ -1,4 +1,13 @@
+import type { MetadataLoader } from '#metadata';
+import type { Authorizer, BrokerAuthenticator, ClientLogins } from '#security';
+import type { BrokerOptions } from '../broker-options.ts';
+import type { BrokerParts } from '../broker-parts.ts';
+import { createBrokerAuthenticator } from '../membership/broker-authentication.ts';
+import type { BrokerStatus } from '../membership/broker-status.ts';
+import type { CatchUpGate } from '../requests/catch-up-gate.ts';
 import { handleAlterCertificates, handleDescribeCertificates, handleIssueCertificate } from './certificates.ts';
+import { createAuthorizer } from './create-authorizer.ts';
+import { createClientLogins } from './create-client-logins.ts';
 import { delegationTokenHandlers } from './delegation-tokens.ts';
 import { saslHandlers } from './sasl.ts';
 
@@ -10,3 +19,24 @@ export const loginHandlers = [
   ...delegationTokenHandlers,
   ...saslHandlers,
 ];
+
+/** Builds the parts that authenticate other brokers and clients, and authorize their requests. @throws KafkaError INVALID_CONFIG */
+export function createLogins(
+  options: BrokerOptions,
+  parts: BrokerParts,
+  { loader, catchUpGate, status }: { loader: MetadataLoader; catchUpGate: CatchUpGate; status: BrokerStatus },
+): { authorizer: Authorizer; brokerAuthenticator: BrokerAuthenticator; clientLogins: ClientLogins } {
+  const { log, audit, configs, servers, problems, credentials } = parts;
+  const image = () => loader.image;
+  const authorizer = createAuthorizer(configs, audit, image);
+  const brokerAuthenticator = createBrokerAuthenticator(
+    { ...options, audit, image, authorizer, catchUpGate, hasController: () => status.hasController },
+    parts,
+  );
+  const clientLogins = createClientLogins(
+    options.platform,
+    { configs, servers, log: log.child({ part: 'security' }) },
+    { audit, problems, brokers: brokerAuthenticator, brokerLogins: credentials.logins, catchUpGate, loader },
+  );
+  return { authorizer, brokerAuthenticator, clientLogins };
+}
