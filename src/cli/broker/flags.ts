@@ -1,6 +1,21 @@
-import { addBucketFlags } from '../common/bucket-flags.ts';
+import { addBucketFlags, type BucketFlags } from '../common/bucket-flags.ts';
 import { collectValues } from '../common/command-help.ts';
 import type { Command } from '../parser.ts';
+
+/** The flags that `broker` and `up` share. */
+export interface SharedBrokerFlags extends BucketFlags {
+  data?: string;
+  memory?: boolean;
+  listen?: string[];
+  advertise?: string;
+  config?: string[];
+  properties?: string;
+  init?: string;
+  logLevel: string;
+  restoreIfEmpty?: boolean;
+  secure?: boolean;
+  insecure?: boolean;
+}
 
 /** Help texts of options that `broker` and `up` describe differently. */
 export interface BrokerOptionTexts {

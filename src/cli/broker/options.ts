@@ -4,32 +4,21 @@ import { splitList } from '#notation';
 import { type Address, type Disk, formatAddress, isLoopback, type LogLevel, logLevels, wildcardAddresses } from '#platform';
 import { parseAddress, parseNodeId, parsePeers } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
-import type { BucketFlags } from '../common/bucket-flags.ts';
 import { checkBrokerDirectory, defaultDataDirectory, hasBrokerData } from '../data-directories.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { type HostEnvironment, isolatedHost } from '../host-environment.ts';
+import type { SharedBrokerFlags } from './flags.ts';
 import { findSpecificHost, type Listeners, normalizeListenerNames, readListeners } from './listeners.ts';
 import type { ClusterSize } from './load-init.ts';
 import { chooseAdvertisedAddress, reachableAddresses } from './own-address.ts';
 import { acknowledgesBeforeSync, emptyEnvironment, readSettings } from './settings.ts';
 
 /** The flags of `broker` as parsed by commander. */
-export interface BrokerFlags extends BucketFlags {
+export interface BrokerFlags extends SharedBrokerFlags {
   id?: string;
   port?: string;
   peers?: string;
-  data?: string;
-  memory?: boolean;
-  listen?: string[];
-  advertise?: string;
-  config?: string[];
-  properties?: string;
-  init?: string;
-  logLevel: string;
-  restoreIfEmpty?: boolean;
   supervised?: boolean;
-  secure?: boolean;
-  insecure?: boolean;
   join?: string | true;
   /** Not a flag: true if the broker has certificates, so that other brokers can join it with a token. */
   admitsBrokers?: boolean;

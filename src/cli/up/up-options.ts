@@ -3,29 +3,18 @@ import { type Disk, loopbackHosts, maxPort } from '#platform';
 import type { SecurityFiles } from '#security';
 import { heapLimitEnvironment, type PlannedBroker } from '#supervisor';
 import { parseInteger, parsePort } from '../addresses.ts';
+import type { SharedBrokerFlags } from '../broker/flags.ts';
 import { parseAdvertise } from '../broker/listeners.ts';
 import { parseLogLevel } from '../broker/options.ts';
 import { acknowledgesBeforeSync, emptyEnvironment, readSettings } from '../broker/settings.ts';
 import { UsageError } from '../cli-error.ts';
-import type { BucketFlags } from '../common/bucket-flags.ts';
 import { checkClusterDirectory, defaultDataDirectory, hasBrokerData, idsWithData, maxBrokers, nameBrokers } from '../data-directories.ts';
 
 /** The flags of `up` as parsed by commander. */
-export interface UpFlags extends BucketFlags {
+export interface UpFlags extends SharedBrokerFlags {
   count: string;
   port: string;
-  data?: string;
-  memory?: boolean;
-  listen?: string[];
-  advertise?: string;
-  config?: string[];
-  properties?: string;
-  init?: string;
-  logLevel: string;
-  restoreIfEmpty?: boolean;
   json?: boolean;
-  secure?: boolean;
-  insecure?: boolean;
 }
 
 /** The cluster to be started by `up`. */
