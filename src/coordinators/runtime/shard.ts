@@ -75,10 +75,6 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
     void this.#load();
   }
 
-  get isLoaded(): boolean {
-    return this.#core !== undefined;
-  }
-
   /** The coordinator's state machine. Undefined while the log is being loaded, and after this broker has lost the leadership. */
   get core(): Core | undefined {
     return this.#core;

@@ -48,6 +48,7 @@ export class ClassicGroup implements Group, RebalancingGroup {
   hasNewMembers = false;
   readonly #protocolSupport = new ProtocolSupport();
   #state: ClassicState = empty;
+  /** When the group entered its current state, in milliseconds since 1970. */
   #stateTimestamp: number;
   #subscribedTopics: ReadonlySet<string> | undefined;
 
@@ -60,11 +61,6 @@ export class ClassicGroup implements Group, RebalancingGroup {
 
   get state(): ClassicState {
     return this.#state;
-  }
-
-  /** When the group entered its current state, in milliseconds since 1970. */
-  get stateTimestamp(): number {
-    return this.#stateTimestamp;
   }
 
   /**
