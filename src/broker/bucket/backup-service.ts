@@ -11,9 +11,17 @@ import {
   isTakenOver,
   type Ownership,
   Uploader,
+  type UploaderSettings,
   type UploaderStatus,
 } from '#bucket';
-import { type ControllerService, type ControllerState, type EffectiveConfigs, notTiered } from '#metadata';
+import {
+  type ControllerService,
+  type ControllerState,
+  type EffectiveConfigs,
+  type MetadataImage,
+  notTiered,
+  topicConfigs,
+} from '#metadata';
 import { type Logger, type Random, resultWithin, waitUpTo } from '#platform';
 import { KafkaError, type ResponseInput } from '#protocol';
 import { type awaitBackup, writeStates } from '#protocol/extensions/backup.ts';
@@ -28,7 +36,16 @@ import { CutParticipant } from './cut-participant.ts';
 import { LastUpload } from './last-upload.ts';
 import { ownershipRecords, readOwnership, type StoredClaim } from './stored-ownership.ts';
 import { createTieredStorage, TieredStarts } from './tiering.ts';
-import { readUploaderSettings } from './uploader-settings.ts';
+
+/** The configs that decide which records a topic keeps. */
+const retentionConfigs = [
+  'cleanup.policy',
+  'retention.ms',
+  'retention.bytes',
+  'delete.retention.ms',
+  'min.compaction.lag.ms',
+  'max.compaction.lag.ms',
+];
 
 /** A broker that is stopped during its start may get this much time, to release the prefix that it has claimed. */
 const startGraceMs = 1000;
@@ -228,4 +245,24 @@ export class BackupService {
 
 function describeDisplacement(successor: string): string {
   return `accepts no records, because ${successor} has taken over its bucket. It keeps its data, and serves reads`;
+}
+
+/** @param isSecure whether the clients of this broker need TLS, a login or ACLs */
+function readUploaderSettings(configs: EffectiveConfigs, image: MetadataImage, isSecure: boolean): UploaderSettings {
+  const intervalMs = configs.brokerNumber(image, 'bucket.upload.interval.ms');
+  return {
+    intervalMs,
+    // Only an upload writes an entry. A successor must not take the time between two for silence.
+    idleIntervalMs: Math.max(intervalMs, configs.brokerNumber(image, 'bucket.idle.interval.ms')),
+    retentionMs: configs.brokerNumber(image, 'bucket.retention.ms'),
+    takeOver: configs.broker(image, 'bucket.take.over') ?? '',
+    topicDefaults: retentionConfigs.flatMap((name) => {
+      // What was set for one of several brokers, for example to free its disk, says nothing about the others.
+      const fallbacks = configs.configFallbacks(image, topicConfigs.get(name)!);
+      const { value, source } = fallbacks.find((each) => each.source !== 'dynamic-broker' || image.brokers.all().length === 1)!;
+      return source === 'default' ? [] : [{ name, value: value! }];
+    }),
+    isSecure,
+    offsetsRetentionMinutes: configs.brokerNumber(image, 'offsets.retention.minutes'),
+  };
 }

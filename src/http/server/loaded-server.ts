@@ -1,9 +1,10 @@
 import type { Server } from 'node:http';
+import type { Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { type Cluster, ClusterWithTimeouts } from '#client';
 import type { Metrics } from '#metrics';
-import { type Clock, type Logger, Semaphore } from '#platform';
-import { MemoryBudget } from '#transport';
+import { type Address, type Clock, type Logger, Semaphore } from '#platform';
+import { type CallerIdentity, connectionOf, type LiveLogin, MemoryBudget } from '#transport';
 import type { BrokerInfo } from '../backend.ts';
 import { MessageProducer } from '../records/message-producer.ts';
 import { TopicTails } from '../records/topic-tail.ts';
@@ -17,7 +18,6 @@ import { acceptsLogins } from '../security/authentication.ts';
 import { isBrokerOrigin } from '../security/broker-addresses.ts';
 import { CrossSiteGuard } from '../security/guard.ts';
 import { createLiveCaller } from '../security/live-caller.ts';
-import { callerOf } from '../security/request-caller.ts';
 import { Tickets } from '../security/tickets.ts';
 import { SharedStreams } from '../streams/shared-streams.ts';
 import { buildApplication } from './application.ts';
@@ -142,4 +142,24 @@ function createLazyMetrics(broker: BrokerInfo | undefined, options: { http: Http
     metrics ??= import('#metrics').then(({ Metrics }) => new Metrics({ ...broker.metricsSource, ...options }));
     return metrics;
   };
+}
+
+/** Identifies the HTTP client for authorization and quotas. Its client id is always "http". */
+function callerOf(socket: Partial<Socket>, login: LiveLogin): CallerIdentity {
+  const { remoteAddress, remotePort } = socket;
+  const address = remoteAddress === undefined ? undefined : { host: withoutIpv6Prefix(remoteAddress), port: remotePort ?? 0 };
+  // Prefer the address recorded when the client connected. A closed socket has none, so ACLs that deny that address would not match.
+  const remote = connectionOf(socket)?.remote ?? address;
+  return { principal: login.principal, login, clientId: 'http', remote, local: localAddressOf(socket) };
+}
+
+/** The broker's address that the HTTP client connected to. Undefined for requests from `inject()`, which have no socket. */
+function localAddressOf({ localAddress, localPort }: Partial<Socket>): Address | undefined {
+  if (!localAddress || localPort === undefined) return undefined;
+  return { host: withoutIpv6Prefix(localAddress), port: localPort };
+}
+
+/** Strips the `::ffff:` prefix that IPv4 addresses have on IPv6 sockets. */
+function withoutIpv6Prefix(address: string): string {
+  return address.replace(/^::ffff:(?=\d+\.)/, '');
 }

@@ -1,4 +1,4 @@
-import type { IncomingHttpHeaders } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { type Clock, type Logger, LogLimiter } from '#platform';
 import type { MemoryAccount } from '#transport';
@@ -19,7 +19,6 @@ import type { Tickets } from '../security/tickets.ts';
 import type { ClientQuota } from './client-quota.ts';
 import type { HttpLatencies } from './http-latencies.ts';
 import type { HttpLimits } from './http-limits.ts';
-import { checkEncoding } from './request-encoding.ts';
 
 const readMethods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
 
@@ -175,4 +174,35 @@ function mayChange({ method, query, route }: FastifyRequest): boolean {
   if (readMethods.has(method) || route === undefined || route.changesNothing) return false;
   const isDryRun = route.query?.properties['dryRun'] !== undefined && (query as { dryRun?: unknown }).dryRun === 'true';
   return !isDryRun;
+}
+
+/**
+ * Checks that the query string and the body of a request can be decoded. Otherwise, keys and values with wrong bytes would be written.
+ * @throws HttpProblem 400 for invalid percent-encoding, 415 for a compressed body
+ */
+function checkEncoding({ url = '', headers }: Pick<IncomingMessage, 'url' | 'headers'>): void {
+  const start = url.indexOf('?');
+  if (start >= 0 && !isPercentEncoded(url.slice(start + 1))) {
+    const hint = 'Encode parameters as UTF-8 and then as a URL component, for example % as %25. With curl, use -G --data-urlencode.';
+    throw new HttpProblem(400, 'INVALID_REQUEST', 'The query string is not valid percent-encoded UTF-8.', { details: { hint } });
+  }
+  checkCoding('Content-Encoding', headers['content-encoding'], 'identity');
+  checkCoding('Transfer-Encoding', headers['transfer-encoding'], 'chunked');
+}
+
+function isPercentEncoded(text: string): boolean {
+  try {
+    decodeURIComponent(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function checkCoding(header: string, value: string | undefined, supported: string): void {
+  if (value === undefined || value.trim().toLowerCase() === supported) return;
+  throw new HttpProblem(415, 'UNSUPPORTED_MEDIA_TYPE', `The ${header} of the body is not supported. Supported: ${supported}.`, {
+    headers: { 'accept-encoding': 'identity' },
+    details: { hint: 'Send the body without compression.' },
+  });
 }

@@ -1,3 +1,6 @@
+import { formatBrokerIds } from '#notation';
+import { findProblems } from '../cluster/problems.ts';
+import type { Cluster } from '../cluster/types.ts';
 import './overview.css';
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
@@ -16,9 +19,14 @@ import { FirstSteps } from '../topics/first-steps.tsx';
 import { BackupCard } from './backup-card.tsx';
 import { BusiestTopics, SampledTopics } from './busiest-topics.tsx';
 import { GroupsBehind, useGroupsByLag } from './groups-behind.tsx';
-import { listProblems, type Problem } from './health.ts';
 import { Section } from './section.tsx';
 import { Throughput } from './throughput.tsx';
+
+interface Problem {
+  readonly text: string;
+  /** The page with the details. */
+  readonly link: { readonly text: string; readonly to: string };
+}
 
 const refreshMs = 5_000;
 
@@ -154,4 +162,25 @@ function Brokers({ brokers, controller }: { brokers: Status['brokers']; controll
       </Section>
     </div>
   );
+}
+
+/**
+ * Lists what is wrong, as far as the user may see it.
+ * @param cluster undefined without DESCRIBE on the cluster
+ * @param troubledTopics number of topics with a partition that has no leader or an out-of-sync replica
+ */
+function listProblems(
+  brokers: readonly { readonly id: number; readonly fenced: boolean }[],
+  cluster: Cluster | undefined,
+  disks: Parameters<typeof findProblems>[1],
+  troubledTopics: number,
+): Problem[] {
+  const down = brokers.filter(({ fenced }) => fenced).map(({ id }) => id);
+  const ofCluster = [
+    ...(down.length === 0 ? [] : [`Down: ${formatBrokerIds(down)}.`]),
+    ...(cluster === undefined ? [] : findProblems(cluster, disks)),
+  ].map((text) => ({ text, link: { text: 'Show the cluster', to: '/cluster' } }));
+  if (troubledTopics === 0) return ofCluster;
+  const text = `${formatCountOf(troubledTopics, 'topic')} ${troubledTopics === 1 ? 'has' : 'have'} a partition without a leader, or a replica that is not in sync.`;
+  return [...ofCluster, { text, link: { text: 'Show the topics', to: '/topics?problems=true&internal=true' } }];
 }

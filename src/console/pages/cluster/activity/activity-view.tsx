@@ -8,8 +8,14 @@ import type { History, Measurement } from '../../../history/history.ts';
 import { PeriodSelect, secondsOf } from '../../../history/period-select.tsx';
 import { useHistory } from '../../../history/use-history.ts';
 import { useParameter } from '../../../router.tsx';
-import { useEvents } from './events.ts';
-import { Timeline } from './timeline.tsx';
+import { type ClusterEvent, useEvents } from './events.ts';
+
+const labels: Readonly<Record<ClusterEvent['type'], string>> = {
+  leader: 'Leader',
+  controller: 'Controller',
+  broker: 'Broker',
+  rebalance: 'Rebalance',
+};
 
 type Chart = Pick<PlotProps, 'title' | 'format' | 'unit'> & { readonly name: Measurement };
 
@@ -77,4 +83,23 @@ function Charts({
 
 function formatMilliseconds(value: number): string {
   return `${value < 10 ? Number(value.toFixed(1)) : Math.round(value)} ms`;
+}
+
+/** New leaders, lost brokers and rebalances, the newest first. */
+function Timeline({ events }: { events: readonly ClusterEvent[] }): JSX.Element {
+  return (
+    <section class="timeline" aria-label="Timeline">
+      <h2>Timeline</h2>
+      {events.length === 0 && <p class="muted">New leaders, lost brokers and rebalances appear here while the console is open.</p>}
+      <ol>
+        {events.map(({ timestamp, type, text }) => (
+          <li key={`${timestamp} ${text}`}>
+            <time dateTime={new Date(timestamp).toISOString()}>{new Date(timestamp).toLocaleTimeString('en-GB')}</time>
+            <span class="badge">{labels[type]}</span>
+            <span>{text}</span>
+          </li>
+        ))}
+      </ol>
+    </section>
+  );
 }

@@ -5,11 +5,10 @@ import { api } from '../../../api.ts';
 import { DataTable } from '../../../components/data-table.tsx';
 import type { Goals } from '../../../components/goals/types.ts';
 import { notify } from '../../../components/toasts.tsx';
-import { formatCount } from '../../../format.ts';
+import { formatCount, formatDuration } from '../../../format.ts';
 import { useMayChange, useServer } from '../../../server.ts';
 import { RetireDialog } from '../goal-dialogs.tsx';
 import type { BrokerFaults, Cluster, LogDir } from '../types.ts';
-import { hasFaults, stateOf } from './broker-state.ts';
 import { FaultDialog } from './fault-dialog.tsx';
 
 interface Row {
@@ -144,4 +143,30 @@ function DiskUse({ broker, logDirs }: { broker: number; logDirs: readonly LogDir
 function sum(logDirs: readonly LogDir[] | undefined, sizeOf: (logDir: LogDir) => number | string | null): number | undefined {
   const sizes = logDirs?.map(sizeOf) ?? [];
   return sizes.length === 0 || sizes.includes(null) ? undefined : sizes.reduce<number>((total, size) => total + Number(size), 0);
+}
+
+/** Whether a user has injected a fault into the broker. */
+function hasFaults(faults: BrokerFaults | undefined): boolean {
+  return faults !== undefined && (faults.state !== 'running' || faults.isolated || faults.delayMs > 0);
+}
+
+/** The state of a broker in words, and the kind of badge for it. */
+function stateOf({
+  broker,
+  faults,
+}: {
+  broker: Pick<Cluster['brokers'][number], 'fenced'> | undefined;
+  faults: BrokerFaults | undefined;
+}): {
+  text: string;
+  kind: 'good' | 'warning' | 'bad' | '';
+} {
+  if (faults?.state === 'stopped') return { text: 'Stopped', kind: 'bad' };
+  if (faults?.state === 'paused') return { text: 'Paused', kind: 'bad' };
+  if (faults?.isolated) return { text: 'Isolated', kind: 'bad' };
+  if (broker === undefined) return { text: 'Unknown', kind: '' };
+  // A broker that has just started is fenced, too, until it has caught up.
+  if (broker.fenced) return { text: faults === undefined ? 'Does not respond' : 'Starting', kind: 'warning' };
+  if (faults !== undefined && faults.delayMs > 0) return { text: `Delayed by ${formatDuration(faults.delayMs / 1000)}`, kind: 'warning' };
+  return { text: 'Running', kind: 'good' };
 }
