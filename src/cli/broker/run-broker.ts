@@ -166,7 +166,8 @@ async function stopBroker(broker: Broker, { id, directory }: BrokerSettings, sup
   supervisor?.extendStop(backup.shutdownTimeoutMs);
   await broker.stop();
   if (backup.leftBehind === undefined) return;
-  const help = directory && `Keep ${directory} if you need its records. The broker uploads them when it runs with a bucket that accepts them.`;
+  const help =
+    directory && `Keep ${directory} if you need its records. The broker uploads them when it runs with a bucket that accepts them.`;
   throw new CliError(`Broker ${id} has stopped, but ${backup.leftBehind}.`, exitCodes.failed, help === undefined ? {} : { help });
 }
 
