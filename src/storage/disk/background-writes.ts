@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '#platform';
 
 /** A file with this many appended bytes in memory is written without delay. Larger writes would save almost no CPU time. */
-const chunkBytes = 256 * 1024;
+const chunkBytes = 1024 * 1024;
 /**
  * Maximum time before appended bytes are written, and before a failed write is retried. With hundreds of partitions, a shorter time would
  * cause many small writes.

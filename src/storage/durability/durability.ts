@@ -27,7 +27,7 @@ const maxSizeFactor = 3;
  * A log file is fsynced in the background when the journal has this many of its bytes. Otherwise, all of them would be fsynced when the
  * journal switches to its other file, and new records would wait for tens of milliseconds.
  */
-const earlySyncBytes = 1024 * 1024;
+const earlySyncBytes = 4 * 1024 * 1024;
 
 export type DiskOperation = 'commit journal' | 'sync files';
 

@@ -48,6 +48,11 @@ export class FrameBuilder {
     return this.#length;
   }
 
+  /** Whether the buffer is too large to keep while the broker is idle. */
+  get isLarge(): boolean {
+    return this.#buffer.length > maxIdleBufferBytes;
+  }
+
   /** Size of the frame on disk if another `recordsBytes` bytes of records are added. */
   sizeWith(recordsBytes: number): number {
     return roundUpToBlocks(this.#length + entryHeaderBytes + recordsBytes);
@@ -86,7 +91,7 @@ export class FrameBuilder {
 
   /** Frees the buffer if it is large. Call this when no more entries are expected soon. */
   shrink(): void {
-    if (this.isEmpty && this.#buffer.length > maxIdleBufferBytes) this.#buffer = Buffer.alloc(0);
+    if (this.isEmpty && this.isLarge) this.#buffer = Buffer.alloc(0);
   }
 
   #reserve(bytes: number): void {

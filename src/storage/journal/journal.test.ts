@@ -262,11 +262,26 @@ test('a shutdown with a corrupt partition keeps the journal, because the log was
   expect(await contentAfterPowerFailure(world)).toEqual(['0:first', '1:b']);
 });
 
+test('a large frame stays intact if the journal frees its idle buffers before that frame is on disk', async () => {
+  const world = startWorld();
+  const { log } = await createLog(world, {}, { journalFileBytes: 64 * 1024 * 1024 });
+  await produce(log, 'first');
+  const texts = ['a', 'b', 'c'].map((letter) => letter.repeat(400_000));
+  await produce(log, texts[0]!);
+  await waitForDisk();
+  log.append(batchOf([texts[1]!]), producer);
+
+  await world.clock.advance(1000);
+  await produce(log, texts[2]!);
+
+  expect(await contentAfterPowerFailure(world)).toEqual(['0:first', ...texts.map((text, index) => `${index + 1}:${text}`)]);
+});
+
 test('a log with many new records is fsynced before the journal changes its file', async () => {
   const world = startWorld();
   const { log } = await createLog(world, {}, { journalFileBytes: 64 * 1024 * 1024 });
   await produce(log, 'first');
-  for (let megabytes = 0; megabytes < 2; megabytes += 0.5) await produce(log, 'x'.repeat(500_000));
+  for (let megabytes = 0; megabytes < 5; megabytes += 0.5) await produce(log, 'x'.repeat(500_000));
   await waitForDisk();
 
   expect(log.recoveryPoint).toBeGreaterThan(1n);

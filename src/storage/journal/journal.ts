@@ -1,4 +1,4 @@
-import { awaitLater, backoffMs, backoffs, type Clock, type Disk, type DurationHistogram } from '#platform';
+import { awaitLater, backoffMs, backoffs, type Clock, type Disk, type DurationHistogram, type Timer } from '#platform';
 import type { KafkaError } from '#protocol';
 import type { NoSpaceError } from '../format/errors.ts';
 import { entriesOf, FrameBuilder } from './frame.ts';
@@ -16,6 +16,8 @@ const maxRecordsBytes = 4 * 1024 * 1024;
 const largeFrameBytes = 1024 * 1024;
 /** A frame of this size takes no more records, because the disk is slower than the producers. */
 const maxFrameBytes = 8 * 1024 * 1024;
+/** Large frame buffers are freed with this delay. Under load, the journal pauses between commits, and would allocate them again each time. */
+const shrinkDelayMs = 1000;
 /** Minimum fraction of `log.journal.file.bytes` at which the journal switches files: 64 MiB by default. A small volume lowers it. */
 const minFileShare = 1 / 4;
 /**
@@ -87,6 +89,7 @@ export class Journal {
   #waiting: Waiting | undefined;
   #failure: KafkaError | undefined;
   #isStarted = false;
+  #shrinkTimer: Timer | undefined;
 
   constructor(options: JournalOptions) {
     this.#options = options;
@@ -190,6 +193,7 @@ export class Journal {
   }
 
   #close(): void {
+    this.#shrinkTimer?.cancel();
     this.#active.close();
     this.#other.close();
   }
@@ -216,6 +220,13 @@ export class Journal {
       this.#endCommit(commit, failure ?? this.#failure);
     }
     this.#isCommitting = false;
+    if (this.#isStarted && !this.#failure && (this.#frame.isLarge || this.#writtenFrame.isLarge))
+      this.#shrinkTimer ??= this.#options.clock.after(shrinkDelayMs, () => this.#shrinkFrames());
+  }
+
+  /** A running write keeps its bytes, because a frame only drops the reference to its buffer. */
+  #shrinkFrames(): void {
+    this.#shrinkTimer = undefined;
     this.#frame.shrink();
     this.#writtenFrame.shrink();
   }
