@@ -72,6 +72,16 @@ test('without a controller, the status lists the brokers and says what is unknow
   expect(status.warnings).toEqual([expect.stringContaining('has no controller'), 'The disk use of broker 2 is unknown: no response.']);
 });
 
+test('without a controller, a broker that has only closed its connection is not reported as down', async () => {
+  const timeOut = () => fail(new NetworkError('ETIMEDOUT', 'no response'));
+  const closing = new Set<Sent['to']>([1]);
+  const DescribeLogDirs = ({ to }: Sent) => (closing.delete(to) ? fail(new NetworkError('ECONNRESET', 'closed')) : { results: [] });
+
+  const status = await readClusterStatus(clusterWith({ DescribeQuorum: timeOut, DescribeClusterGoals: timeOut, DescribeLogDirs }));
+
+  expect(status.brokers[0]).toMatchObject({ state: 'running', bytes: 0n });
+});
+
 test('in Apache Kafka, the status has the reassignments and no goals', async () => {
   const partitions = [{ partitionIndex: 1, replicas: [1, 3, 2], addingReplicas: [3], removingReplicas: [2] }];
 

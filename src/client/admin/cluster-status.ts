@@ -1,4 +1,4 @@
-import { formatAddress, getOrInsert, isError, NetworkError } from '#platform';
+import { backoffs, formatAddress, getOrInsert, isError, NetworkError, retry } from '#platform';
 import { asSentence, KafkaError } from '#protocol';
 import { listPartitionReassignments } from '#protocol/apis/list-partition-reassignments.ts';
 import { type Cluster, ClusterWithTimeouts } from '../cluster.ts';
@@ -52,6 +52,7 @@ export interface ClusterStatus {
 
 /** The status matters most when brokers are down, so it does not wait long for them. */
 const requestTimeoutMs = 3_000;
+const reconnectTimeoutMs = 500;
 
 /**
  * Describes all nodes, the goals and the running moves. One broker must respond. If another broker or the controller does not, its values
@@ -63,7 +64,7 @@ export async function readClusterStatus(anyCluster: Cluster): Promise<ClusterSta
   const [{ clusterId, brokers }, { topics }] = await Promise.all([describeBrokers(anyCluster), readMetadata(anyCluster, null)]);
   const running = brokers.filter(({ isFenced }) => !isFenced).map(({ brokerId }) => brokerId);
   // A request that waits for a controller blocks its connection, so the brokers are asked first.
-  const disks = await Promise.all(running.map((id) => orFailure(describeLogDirectories(cluster, id))));
+  const disks = await Promise.all(running.map((id) => orFailure(readDisks(cluster, id))));
   const [quorum, work] = await Promise.all([orFailure(readQuorum(cluster)), orFailure(readWork(cluster))]);
   const known = isError(quorum) ? undefined : quorum;
   const { goals, retired, runningMoves } = isError(work) ? { goals: null, retired: [], runningMoves: [] } : work;
@@ -94,6 +95,13 @@ export async function readClusterStatus(anyCluster: Cluster): Promise<ClusterSta
   if (goals !== null) for (const { problem, advice } of await findPeerWarnings(cluster)) warnings.push(`${asSentence(problem)} ${advice}`);
   const nodes = [...ids].sort((a, b) => a - b).map(describe);
   return { clusterId, controller: known?.leaderId ?? null, brokers: nodes, retired, goals, runningMoves, warnings };
+}
+
+/** Reconnects, because a closed connection does not show that a broker is down. A leader without its lease closes it after Metadata. */
+function readDisks(cluster: Cluster, brokerId: number): Promise<readonly LogDirectory[]> {
+  const isRetriable = (error: unknown) => error instanceof NetworkError && error.code !== 'ETIMEDOUT';
+  const options = { backoff: backoffs.request, timeoutMs: reconnectTimeoutMs, isRetriable };
+  return retry(cluster.clock, options, () => describeLogDirectories(cluster, brokerId));
 }
 
 async function orFailure<T>(request: Promise<T>): Promise<T | KafkaError | NetworkError> {
