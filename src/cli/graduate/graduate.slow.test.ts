@@ -1,19 +1,35 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { startCluster } from '#embed';
 import { runInProcess } from '../testing-in-process.ts';
 
-test('graduate writes the offsets.retention.minutes of the cluster into the file of Apache Kafka', async () => {
+const setting = (minutes: number) => `offsets.retention.minutes=${minutes}`;
+
+/** Stores the setting for the cluster or for one broker, and runs `graduate`. */
+async function graduateWith(scope: string, minutes: number): Promise<{ directory: string; file: string }> {
   const directory = mkdtempSync(join(tmpdir(), 'kafka-lite-graduate-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
-  const setting = 'offsets.retention.minutes=43200';
   await using cluster = await startCluster({ directory });
-  expect(await runInProcess(['config', 'set', 'broker', 'default', setting, '-b', cluster.bootstrap])).toMatchObject({ code: 0 });
+  expect(await runInProcess(['config', 'set', 'broker', scope, setting(minutes), '-b', cluster.bootstrap])).toMatchObject({ code: 0 });
   await cluster.close();
+  expect(await runInProcess(['graduate', directory])).toMatchObject({ code: 0 });
+  return { directory, file: join(directory, '1/server.properties') };
+}
+
+test.each(['default', '1'])('graduate writes the offsets.retention.minutes of broker %s into the file of Apache Kafka', async (scope) => {
+  const { file } = await graduateWith(scope, 43_200);
+
+  expect(readFileSync(file, 'utf8').split('\n')).toContain(setting(43_200));
+});
+
+test('after adopt, the stored offsets.retention.minutes does not override a value that was raised for Apache Kafka', async () => {
+  const { directory, file } = await graduateWith('default', 43_200);
+  writeFileSync(file, readFileSync(file, 'utf8').replace(setting(43_200), setting(129_600)));
+
+  expect((await runInProcess(['adopt', directory])).output).toContain(setting(129_600));
 
   expect(await runInProcess(['graduate', directory])).toMatchObject({ code: 0 });
-
-  expect(readFileSync(join(directory, '1/server.properties'), 'utf8').split('\n')).toContain(setting);
+  expect(readFileSync(file, 'utf8').split('\n')).toContain(setting(129_600));
 });

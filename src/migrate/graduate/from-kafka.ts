@@ -4,6 +4,7 @@ import type { Address } from '#platform';
 import type { SecurityFiles } from '#security';
 import { cancelGoals } from './cancel-goals.ts';
 import { clientEndpoints, replicationSettings, withoutBrokers } from './kafka-properties.ts';
+import { deleteOutdatedOffsetsRetention } from './offsets-retention.ts';
 import { readListenHosts, readOwnSecuritySettings, settingsFromKafka } from './saved-settings.ts';
 import { securityAfterAdopt } from './security-settings.ts';
 import type { StoppedBroker, StoppedCluster } from './stopped-cluster.ts';
@@ -26,7 +27,9 @@ export async function adoptFromKafka(cluster: StoppedCluster): Promise<AdoptedBr
   const addresses = new Map(brokers.map((broker) => [broker.id, clientEndpoints(broker)[0]!]));
   const goals = cancelGoals(image, 'kafka-lite-cluster');
   for (const notice of goals.notices) note(notice);
-  const records = goals.records.map((record) => encodeRecord(record, metadataVersionOf(image)));
+  const records = [...goals.records, ...deleteOutdatedOffsetsRetention(cluster)].map((record) =>
+    encodeRecord(record, metadataVersionOf(image)),
+  );
   await quorum.change((id) => addresses.get(id)!, records);
   for (const { security } of brokers) await security?.moveFor('kafka-lite-cluster');
   const adopted = brokers.map((broker) => adoptedBroker(broker, cluster));

@@ -15,6 +15,7 @@ import { formatProperties } from '#security';
 import { cancelGoals } from './cancel-goals.ts';
 import { chooseAddresses } from './choose-addresses.ts';
 import { clientEndpoints, type KafkaBroker, kafkaProperties } from './kafka-properties.ts';
+import { offsetsRetentionForKafka } from './offsets-retention.ts';
 import { kafkaFile, readListenHosts, readOwnSecuritySettings, settingsForKafka } from './saved-settings.ts';
 import { findTokenOnlySettings, hiddenValue, securityForKafka } from './security-settings.ts';
 import type { StoppedBroker, StoppedCluster } from './stopped-cluster.ts';
@@ -44,12 +45,10 @@ export async function prepareForKafka(
   await applyTieredStarts(cluster);
   const records = recordsForKafka(cluster, level).map((record) => encodeRecord(record, level));
   await quorum.change((id) => planned.find((broker) => broker.id === id)!.controller, records);
-  // Apache Kafka reads this config only from its file, and would expire offsets after its default.
-  const staticInKafka = [...image.configs.of('broker', '')].filter(([name]) => name === 'offsets.retention.minutes');
   for (const [index, broker] of planned.entries()) {
     const { security, directory } = brokers[index]!;
     await security?.moveFor('Apache Kafka');
-    const settings = new Map([...settingsForKafka(disk, broker.directory, level), ...staticInKafka]);
+    const settings = new Map([...settingsForKafka(disk, broker.directory, level), ...offsetsRetentionForKafka(image, broker.id)]);
     const properties = kafkaProperties({
       broker,
       all: planned,
