@@ -1,6 +1,6 @@
 import Type from 'typebox';
 import type { Steps } from '#platform';
-import type { RegistryOptions, SchemaId, SubjectVersion } from '#schemas';
+import type { RegistryOptions, SchemaId, SchemaRegistry, SubjectVersion } from '#schemas';
 import { RegistryError } from '#schemas/model/errors.ts';
 import { schemaTypes } from '#schemas/model/format.ts';
 import { splitSubject } from '#schemas/model/subjects.ts';
@@ -27,9 +27,10 @@ export const schemaIdRoutes: readonly Route[] = [
     query: queryWith('subjectPrefix', 'latestOnly', 'deleted', 'aliases', 'offset', 'limit'),
     response: Type.Array(VersionJson),
     async handle({ query }, { registry, rights, clock }) {
-      const page = pageOf(await rights.filter(await registry.listSchemas(query), subjectOf), query).slice(0, maxListedSchemas);
+      const listed = query.aliases ? await listWithReadableAliases(registry, query, rights) : await registry.listSchemas(query);
+      const page = pageOf(await rights.filter(listed, subjectOf), query).slice(0, maxListedSchemas);
       await clock.scheduler.run(checkSize(page));
-      return query.aliases ? withReadableAliases(page, rights) : page;
+      return page;
     },
   }),
   registryRoute({
@@ -133,10 +134,24 @@ function* checkSize(page: readonly SubjectVersion[]): Steps<void> {
   }
 }
 
-/** Leaves out the aliases that the client may not read. Only one version of each subject names them, which limits the size of a page. */
-async function withReadableAliases(page: readonly SubjectVersion[], rights: SubjectRights): Promise<SubjectVersion[]> {
-  const isLast = (index: number) => page[index + 1]?.subject !== page[index]!.subject;
-  const names = page.flatMap(({ aliases = [] }, index) => (isLast(index) ? aliases : []));
-  const readable = new Set(await rights.filter(names, (name) => name));
-  return page.map((each, index) => ({ ...each, aliases: isLast(index) ? each.aliases?.filter((name) => readable.has(name)) : undefined }));
+/**
+ * Lists schemas as if only the aliases existed that the client may read. A target that is listed only for a hidden alias would reveal the
+ * prefix of that alias. Only the last version of a subject names its aliases, which limits the size of a page.
+ */
+async function listWithReadableAliases(registry: SchemaRegistry, query: RegistryOptions, rights: SubjectRights): Promise<SubjectVersion[]> {
+  const versions = await registry.listSchemas(query);
+  const withPrefix = new Set((await registry.listSchemas({ ...query, aliases: false, latestOnly: true })).map(subjectOf));
+  const aliasesOf = new Map(versions.map(({ subject, aliases = [] }) => [subject, aliases]));
+  const readable = new Set(await rights.filter([...aliasesOf.values()].flat(), (name) => name));
+  for (const [subject, names] of aliasesOf)
+    aliasesOf.set(
+      subject,
+      names.filter((name) => readable.has(name)),
+    );
+  return versions.flatMap((version, index) => {
+    const aliases = aliasesOf.get(version.subject)!;
+    if (aliases.length === 0 && !withPrefix.has(version.subject)) return [];
+    const isLast = versions[index + 1]?.subject !== version.subject;
+    return { ...version, aliases: isLast && aliases.length > 0 ? aliases : undefined };
+  });
 }

@@ -63,7 +63,10 @@ export async function readContent(registry: SchemaRegistry, onProgress?: OnProgr
   const versions = await listAllVersions(registry, { deleted: true });
   const contexts = (await registry.listContexts()).map((context) => qualifySubject(context, '') || undefined);
   // A context that has only aliases is not listed, so ask for all contexts at once. Older registries know neither that prefix nor aliases.
-  const targets = await ifSupported(registry.listSchemas({ subjectPrefix: ':*:', aliases: true, latestOnly: true, deleted: true }));
+  const targets = await ifSupported(
+    registry.listSchemas({ subjectPrefix: ':*:', aliases: true, latestOnly: true, deleted: true }),
+    [400, 422],
+  );
   const subjects = [...versions.map(({ subject }) => subject), ...(targets ?? []).flatMap(({ aliases = [] }) => aliases)];
   const scopes = new Set([undefined, globalContext, ...contexts, ...subjects.flatMap((subject) => [contextScopeOf(subject), subject])]);
   return { versions, settings: await readSettings(registry, [...scopes], onProgress) };
@@ -85,10 +88,10 @@ async function readSettings(registry: SchemaRegistry, scopes: readonly Scope[], 
   }
 }
 
-/** Returns undefined for 400, 404 and 422. For example, older registries reject the names of contexts. */
-function ifSupported<T>(request: Promise<T>): Promise<T | undefined> {
+/** Returns undefined for 404 and the given statuses. For example, older registries reject the names of contexts. */
+function ifSupported<T>(request: Promise<T>, statuses = [422]): Promise<T | undefined> {
   return ifFound(request).catch((error) =>
-    error instanceof RegistryError && [400, 422].includes(error.status) ? undefined : Promise.reject(error),
+    error instanceof RegistryError && statuses.includes(error.status) ? undefined : Promise.reject(error),
   );
 }
 

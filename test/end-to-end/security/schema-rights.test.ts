@@ -92,6 +92,8 @@ test('the list of schemas names only the aliases that the user may read', async 
   expect(await mallory.get('/schemas?aliases=true')).toEqual([
     expect.objectContaining({ subject: 'own-Listed', aliases: ['own-Visible'] }),
   ]);
+  expect(await mallory.get('/schemas?aliases=true&subjectPrefix=own-V')).toHaveLength(1);
+  expect(await mallory.get('/schemas?aliases=true&subjectPrefix=hid')).toEqual([]);
 });
 
 test('a user with only WRITE cannot create a context, but can register in one that exists', async () => {
