@@ -1,10 +1,10 @@
 import { type RestoreOptions as DirectoryOptions, RestoreError, type RestorePlan, restoreDirectories } from '#broker/restore/index.ts';
 import { Bucket, BucketError, decodeBucketKey, RestoreSource } from '#bucket';
-import { isLoopback, type ObjectStore, ObjectStoreError, openObjectStore } from '#platform';
+import { type ObjectStore, ObjectStoreError, openObjectStore } from '#platform';
 import { OptionError } from './option-error.ts';
 import type { ClusterOptions } from './options.ts';
 import { type RestoreOptions, timeOf } from './restore-options.ts';
-import { warn } from './warn.ts';
+import { refuseOtherMachines } from './security/secure-backup.ts';
 
 /** Fills the data directories of all brokers from a backup. It writes nothing to the bucket, not even a lease. @throws OptionError */
 export async function restoreBackup(
@@ -20,7 +20,7 @@ export async function restoreBackup(
     store = await openObjectStore(bucket, process.env, { retries: true });
     const source = await RestoreSource.open(new Bucket({ store, key }, platform), { takesLease: false });
     const choice = { atMs: at === undefined ? undefined : timeOf(at) };
-    const onPlan = ({ point }: RestorePlan) => void (point.isSecure && checkAccess(options));
+    const onPlan = ({ point }: RestorePlan) => void (point.isSecure && refuseOtherMachines(options));
     await restoreDirectories({ platform, source, choice, count: targets.length, targets, signal: options.signal, onPlan });
   } catch (error) {
     if (!(error instanceof RestoreError || error instanceof BucketError || error instanceof ObjectStoreError)) throw error;
@@ -28,15 +28,4 @@ export async function restoreBackup(
   } finally {
     store?.close();
   }
-}
-
-/**
- * Keeps the data of a secure cluster from other machines. Passwords are not enough, because a test cluster also accepts unsigned tokens.
- * @throws OptionError
- */
-function checkAccess({ host, security, logger }: ClusterOptions): void {
-  const problem = 'the backup is from a secure cluster, but everybody';
-  if (host !== undefined && !isLoopback(host) && security?.login !== 'certificate')
-    throw new OptionError('host', host, `${problem} could read it here`, "Remove host, or set security.login to 'certificate'");
-  if (security === undefined) warn(logger, `restore: ${problem} on this machine can read it. Add the option security.`);
 }

@@ -33,6 +33,7 @@ import { readSetUp } from './read-set-up.ts';
 import { untilCoordinatorsLoaded, untilUnfenced } from './reset.ts';
 import { ClusterSecurity } from './security/cluster-security.ts';
 import { removeOtherAccess } from './security/restore-access.ts';
+import { checkRestoredData } from './security/secure-backup.ts';
 import { readManifest, restoreBroker, type SnapshotManifest } from './snapshot.ts';
 import { warn } from './warn.ts';
 
@@ -72,6 +73,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<KafkaC
       const platform = { clock, log: (options.logger ?? silentLogger) as Logger, random: new SystemRandom() };
       await (await import('./restore.ts')).restoreBackup(options.restore, options, { platform, targets: parts.data });
     }
+    checkRestoredData(parts.data, options);
     await startBrokers(brokers, parts.direct, description, options, clock.monotonic());
     const started = cluster;
     options.signal?.addEventListener('abort', () => void started.close(), { once: true });

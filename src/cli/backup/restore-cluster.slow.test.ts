@@ -187,4 +187,8 @@ test('startCluster keeps the backup of a secure cluster from other machines, and
   expect(warning).not.toHaveBeenCalled();
   expect(await readOrders({ restore })).toEqual(['secret']);
   expect(warning).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('is from a secure cluster'), 'KafkaLiteWarning');
+
+  const directory = join(root, 'restored-secure');
+  await readOrders({ restore, directory });
+  await expect(readOrders({ directory, host })).rejects.toThrow('is from a secure cluster');
 });

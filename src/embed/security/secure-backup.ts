@@ -1,0 +1,26 @@
+/** Protects the data of a secure cluster that was restored from its backup. */
+import { isLoopback } from '#platform';
+import { secureMarkerFile } from '#storage/format/restore-marker.ts';
+import { OptionError } from '../option-error.ts';
+import type { ClusterOptions } from '../options.ts';
+import type { DataDirectory } from '../snapshot.ts';
+import { warn } from '../warn.ts';
+
+const problem = 'the data is from a secure cluster, but everybody';
+
+/**
+ * Keeps the data from other machines. Passwords are not enough, because a test cluster also accepts unsigned tokens.
+ * @throws OptionError
+ */
+export function refuseOtherMachines({ host, security }: ClusterOptions): void {
+  if (host !== undefined && !isLoopback(host) && security?.login !== 'certificate')
+    throw new OptionError('host', host, `${problem} could read it here`, "Remove host, or set security.login to 'certificate'");
+}
+
+/** Refuses or warns if such a restore has written one of the directories, now or earlier. @throws OptionError */
+export function checkRestoredData(directories: readonly DataDirectory[], options: ClusterOptions): void {
+  const isFromSecureCluster = directories.some(({ disk, path }) => disk.stat(`${path}/${secureMarkerFile}`) !== undefined);
+  if (!isFromSecureCluster || options.security?.login === 'certificate') return;
+  refuseOtherMachines(options);
+  warn(options.logger, `restore: ${problem} on this machine can read it. Set security.login to 'certificate'.`);
+}
