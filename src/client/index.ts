@@ -135,7 +135,7 @@ export { namesSchema, type RecordSchemas, recordParts } from './schemas/decode-r
 export { describeDecodingLimit } from './schemas/payload-tasks.ts';
 export { RecordDecoder, type SchemaAccess } from './schemas/record-decoder.ts';
 export { asGivenText, RecordEncoder, type SchemaChoice, SchemaMismatch } from './schemas/record-encoder.ts';
-export { TopicContexts } from './schemas/topic-contexts.ts';
+export { readTopicContext, TopicContexts } from './schemas/topic-contexts.ts';
 export {
   acknowledgeClaim,
   type Claim,

@@ -74,7 +74,7 @@ describe('the schema commands', { timeout: 60_000 }, () => {
       ['check orders-value order.avsc --registry=http://127.0.0.1:2', 4, /does not respond/],
       ['check order.avsc', 2, /The subject is missing/],
       ['get orders', 3, /Did you mean "orders-value"\?/],
-      ['delete --topic=odrers', 3, /Did you mean "orders-value"\?/],
+      ['delete odrers-value', 3, /Did you mean "orders-value"\?/],
       ['get --topic=orders --schema-version=2', 3, /Versions of orders-value: 1\./],
       ['delete orders-value --version 2', 3, /Versions of orders-value: 1\./],
       ['delete orders-value --permanent', 2, /Nothing changed. Add --yes/],
@@ -143,6 +143,14 @@ describe('the schema commands', { timeout: 60_000 }, () => {
 
     expect(await schema('get orders-value')).toMatchObject({ code: 0 });
     expect((await schema(`get --topic=orders --registry=${cluster.schemaRegistryUrl}`)).errors).toMatch(/^orders-value, /);
+  });
+
+  test('delete --topic refuses a topic that does not exist, because its context is unknown', async () => {
+    await schema('register orders-value order.avsc');
+
+    expect(await schema('delete --topic=orders --permanent --yes')).toMatchObject({ code: 2, errors: expect.stringContaining('unknown') });
+
+    expect(await schema('get orders-value')).toMatchObject({ code: 0 });
   });
 
   test('import copies an alias that has no versions, also into another context', async () => {

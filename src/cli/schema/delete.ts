@@ -14,7 +14,7 @@ export interface SchemaDeleteFlags extends SubjectFlags {
 
 /** `schema delete`: soft-deletes a subject or a version. With --permanent, the hard deletion follows. */
 export async function schemaDelete(argument: string | undefined, flags: SchemaDeleteFlags): Promise<ExitCode> {
-  const subject = await readSubject(argument, flags);
+  const subject = await readSubject(argument, flags, { needsTopic: true });
   const version = flags.schemaVersion === undefined ? undefined : readVersion(flags.schemaVersion);
   const { permanent = false } = flags;
   const deleted = await withRegistry(flags, (registry) =>

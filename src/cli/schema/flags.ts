@@ -1,6 +1,7 @@
-import { TopicContexts } from '#client';
+import { readTopicContext } from '#client';
 import { findSimilarNames } from '#metadata';
 import { qualifySubject, type Version } from '#schemas';
+import { defaultContext } from '#schemas/model/subjects.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { withCluster } from '../common/with-cluster.ts';
 import { exitCodes } from '../exit-codes.ts';
@@ -14,9 +15,14 @@ export interface SubjectFlags extends RegistryFlags {
 /**
  * Returns the subject of the argument or of --topic; undefined if there is neither. The subject of a topic is in the context of that topic.
  * With --registry, there is no cluster to ask for it.
+ * @param options.needsTopic whether to fail if that context is unknown, instead of using the default context
  * @throws CliError
  */
-export async function readOptionalSubject(argument: string | undefined, flags: SubjectFlags): Promise<string | undefined> {
+export async function readOptionalSubject(
+  argument: string | undefined,
+  flags: SubjectFlags,
+  { needsTopic = false } = {},
+): Promise<string | undefined> {
   const { topic, key } = flags;
   // An unset shell variable must not select the whole registry.
   if (argument === '' || topic === '') throw new CliError('The subject or topic is empty.', exitCodes.usage);
@@ -26,12 +32,20 @@ export async function readOptionalSubject(argument: string | undefined, flags: S
     throw new UsageError('--topic', topic, `cannot be combined with the subject "${argument}"`, 'Remove one of them');
   const name = `${topic}-${key ? 'key' : 'value'}`;
   if (flags.registry !== undefined) return name;
-  return qualifySubject(await withCluster(flags, async (cluster) => new TopicContexts().of(cluster, topic)), name);
+  const context = await withCluster(flags, (cluster) => readTopicContext(cluster, topic));
+  if (context === undefined && needsTopic)
+    throw new UsageError(
+      '--topic',
+      topic,
+      'the topic does not exist, or you may not describe it, so its schema context is unknown',
+      `Name the subject instead, such as ${name}`,
+    );
+  return qualifySubject(context ?? defaultContext, name);
 }
 
-/** @throws CliError */
-export async function readSubject(argument: string | undefined, flags: SubjectFlags): Promise<string> {
-  const subject = await readOptionalSubject(argument, flags);
+/** Like {@link readOptionalSubject}, but needs a subject. @throws CliError */
+export async function readSubject(argument: string | undefined, flags: SubjectFlags, options?: { needsTopic: boolean }): Promise<string> {
+  const subject = await readOptionalSubject(argument, flags, options);
   if (subject === undefined) throw new CliError('The subject is missing. Name one, such as orders-value, or use --topic.', exitCodes.usage);
   return subject;
 }

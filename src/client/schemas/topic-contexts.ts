@@ -1,5 +1,5 @@
 import { BoundedMap } from '#platform';
-import { contextOfSetting, topicContextConfig } from '#schemas/model/subjects.ts';
+import { contextOfSetting, defaultContext, topicContextConfig } from '#schemas/model/subjects.ts';
 import { readTopicSettings } from '../admin/settings.ts';
 import type { Cluster } from '../cluster.ts';
 import { withRetry } from '../retry.ts';
@@ -17,9 +17,14 @@ export class TopicContexts {
   }
 
   async #read(cluster: Cluster, topic: string): Promise<string> {
-    const settings = await withRetry(cluster, 'read', () => readTopicSettings(cluster, [topic], [topicContextConfig]));
-    const context = contextOfSetting(settings.get(topic)?.get(topicContextConfig));
+    const context = (await readTopicContext(cluster, topic)) ?? defaultContext;
     this.#known.set(topic, { context, until: cluster.clock.monotonic() + maxAgeMs });
     return context;
   }
+}
+
+/** The schema context of a topic; undefined if the topic does not exist, or the client may not describe it. @throws KafkaError, NetworkError */
+export async function readTopicContext(cluster: Cluster, topic: string): Promise<string | undefined> {
+  const settings = (await withRetry(cluster, 'read', () => readTopicSettings(cluster, [topic], [topicContextConfig]))).get(topic);
+  return settings && contextOfSetting(settings.get(topicContextConfig));
 }
