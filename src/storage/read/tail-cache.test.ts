@@ -119,3 +119,17 @@ test('a block expires after it was full for a whole interval, but the last block
   expect(firstOffsets).toEqual([1n, 2n, 2n]);
   expect(cache.usedBytes).toBe(16 * 1024);
 });
+
+test('the memory of a partition with few records per minute does not grow with its age', () => {
+  const cache = new TailCache(50_000_000);
+  const tail = cache.tail();
+  let maxUsedBytes = 0;
+
+  for (let offset = 0n; offset < 1000n; offset++) {
+    add(tail, offset, 'x'.repeat(1000));
+    cache.expire();
+    maxUsedBytes = Math.max(maxUsedBytes, cache.usedBytes);
+  }
+
+  expect(maxUsedBytes).toBeLessThan(32 * 1024);
+});

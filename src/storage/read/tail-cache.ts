@@ -185,6 +185,8 @@ export class PartitionTail {
   expire(): void {
     while (this.#blocks[0]?.isOld && this.evictOldest(1));
     for (const block of this.#blocks.slice(0, -1)) block.isOld = true;
+    // Use smaller blocks while they fill slowly. Otherwise, every partition would reach the largest size after some hours.
+    if (this.#blocks.length === 1) this.#nextBlockBytes = Math.max(this.#nextBlockBytes / 2, minBlockBytes);
   }
 
   /** Evicts the oldest block, unless only `keep` blocks are left. @returns whether a block was evicted */
