@@ -20,3 +20,35 @@ test('replaceTopics creates a topic again if the request to delete it arrived la
 
   expect(requests).toEqual(['DeleteTopics orders,old', 'CreateTopics orders,bills', 'CreateTopics orders']);
 });
+
+/** A controller on which a client auto-creates `orders` right after some of the deletions. */
+function controllerWithRaces(races: number) {
+  const partitionCounts = new Map([['orders', 3]]);
+  const send = async (_to: unknown, api: { name: string }, { topics }: { topics: { name: string; numPartitions: number }[] }) => {
+    if (api.name === 'DeleteTopics') {
+      for (const { name } of topics) partitionCounts.delete(name);
+      if (races-- > 0) partitionCounts.set('orders', 1);
+      return { responses: [] };
+    }
+    const results = topics.map(({ name }) => ({ name, errorCode: partitionCounts.has(name) ? 'TOPIC_ALREADY_EXISTS' : 'NONE' }));
+    for (const { name, numPartitions } of topics) if (!partitionCounts.has(name)) partitionCounts.set(name, numPartitions);
+    return { topics: results };
+  };
+  return { partitionCounts, cluster: { send } as unknown as DirectCluster };
+}
+
+const ordersTopics = readOptions({ topics: { orders: 3 } }).topics;
+
+test('a topic is replaced again if a client auto-creates it between its deletion and its creation', async () => {
+  const { cluster, partitionCounts } = controllerWithRaces(2);
+
+  await replaceTopics(cluster, ['orders'], ordersTopics);
+
+  expect(partitionCounts.get('orders')).toBe(3);
+});
+
+test('replacing a topic fails if a client is always faster', async () => {
+  const { cluster } = controllerWithRaces(Number.POSITIVE_INFINITY);
+
+  await expect(replaceTopics(cluster, ['orders'], ordersTopics)).rejects.toMatchObject({ errorName: 'TOPIC_ALREADY_EXISTS' });
+});

@@ -7,6 +7,7 @@ import { deleteTopics as deleteTopicsApi } from '#protocol/apis/delete-topics.ts
 import type { DirectCluster } from './direct-cluster.ts';
 
 const timeoutMs = 10_000;
+const maxReplaceAttempts = 5;
 
 /**
  * Creates topics. Resolves when clients can use them on all brokers.
@@ -22,13 +23,25 @@ export async function createTopics(cluster: DirectCluster, topics: readonly Desc
  * @throws KafkaError, UnknownOutcomeError
  */
 export async function replaceTopics(cluster: DirectCluster, deleted: readonly string[], topics: readonly DescribedTopic[]): Promise<void> {
-  const creations = topics.map(toTopicCreation);
-  const [, results] = await Promise.all([deleteTopics(cluster, deleted), sendCreateTopics(cluster, creations)]);
-  // If a request had to be sent again, the topics may have been created before they were deleted.
+  let names = deleted;
+  let creations: readonly TopicCreation[] = topics.map(toTopicCreation);
+  for (let attempt = 1; attempt <= maxReplaceAttempts; attempt++) {
+    const [, existed] = await Promise.all([deleteTopics(cluster, names), createMissing(cluster, creations)]);
+    // If a request had to be sent again, the topics may have been created before they were deleted.
+    creations = await createMissing(cluster, existed);
+    if (creations.length === 0) return;
+    // A client has auto-created these topics between the two requests, so replace them again.
+    names = creations.map(({ name }) => name);
+  }
+  throw new KafkaError('TOPIC_ALREADY_EXISTS', `creating topic ${names[0]}: a client keeps creating it first`);
+}
+
+/** Creates topics, and returns those that existed already. */
+async function createMissing(cluster: DirectCluster, creations: readonly TopicCreation[]): Promise<TopicCreation[]> {
+  const results = await sendCreateTopics(cluster, creations);
   const existed = results.filter(({ errorCode }) => errorCode === 'TOPIC_ALREADY_EXISTS').map(({ name }) => name);
   for (const result of results) if (!existed.includes(result.name)) throwIfFailed(result);
-  const repeated = creations.filter(({ name }) => existed.includes(name));
-  for (const result of await sendCreateTopics(cluster, repeated)) throwIfFailed(result);
+  return creations.filter(({ name }) => existed.includes(name));
 }
 
 type TopicCreation = RequestInput<typeof createTopicsApi>['topics'][number];
