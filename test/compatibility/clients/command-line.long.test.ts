@@ -256,7 +256,8 @@ describe.runIf(thirdParty.kafkaTools !== undefined).each(clusters)(
     });
 
     test('every option for resetting offsets has the same result in our CLI and in kafka-consumer-groups', async () => {
-      await succeed('topic', 'create', 'reset', '--partitions=2');
+      // Turn off retention, because it would delete these old records during the test.
+      await succeed('topic', 'create', 'reset', '--partitions=2', '--config', 'retention.ms=-1');
       const base = Date.UTC(2026, 0, 1);
       await write('reset', [
         ...Array.from({ length: 10 }, (_, i) => ({ partition: 0, value: `${i}`, timestamp: base + i * 60_000 })),

@@ -150,15 +150,18 @@ describe('transactions of clients in other languages', () => {
     const admin = kafka.admin();
     await admin.connect();
     for (const { program, source, target, group, copier, seen } of lanes) {
-      const inputs = (await committed(source)).flat().toSorted();
+      const inputs = (await whenStable(source)).flat().toSorted();
       expect(new Set(inputs).size).toBe(written * partitions);
       let found: string[][] = [];
+      let groupOffsets = '';
       const isCopied = async () => {
+        // Read the offsets for the error message: they tell a stalled copier from skipped records.
+        groupOffsets = await admin.fetchOffsets({ groupId: group, topics: [source] }).then(JSON.stringify, String);
         found = await committed(target).catch(() => []);
         return found.length === partitions && found.every((values) => values.length >= inputs.length);
       };
       const lengths = () =>
-        `${program.client}: ${found.map((values) => values.length)} of ${inputs.length}; ${copier.failures.join('\n').slice(-3000)}`;
+        `${program.client}: ${found.map((values) => values.length)} of ${inputs.length}; ${groupOffsets}; ${copier.failures.join('\n').slice(-3000)}`;
       await until(isCopied, { forMs: 60_000, details: lengths });
       await copier.stop();
       found = await whenStable(target);
