@@ -21,7 +21,7 @@ test('replaceTopics creates a topic again if the request to delete it arrived la
   expect(requests).toEqual(['DeleteTopics orders,old', 'CreateTopics orders,bills', 'CreateTopics orders']);
 });
 
-/** A controller on which a client auto-creates `orders` right after some of the deletions. */
+/** Fakes a controller. A client auto-creates `orders` after each of the first `races` deletions. */
 function controllerWithRaces(races: number) {
   const partitionCounts = new Map([['orders', 3]]);
   const send = async (_to: unknown, api: { name: string }, { topics }: { topics: { name: string; numPartitions: number }[] }) => {

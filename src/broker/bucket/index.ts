@@ -32,7 +32,7 @@ interface BackupDependencies extends Pick<BackupServiceOptions, 'image' | 'contr
   readonly membership: Membership;
 }
 
-/** Builds the service for backup and tiering. A broker without a bucket has one too. */
+/** Builds the service for backup and tiering. The service also exists on a broker without a bucket. */
 export function createBackup(
   { platform, config, bucket, onFatal }: BrokerOptions,
   { log, configs, settings, memory, logDirectory, servers, raft }: BrokerParts,
