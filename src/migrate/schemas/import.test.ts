@@ -90,6 +90,19 @@ test('the target keeps its global mode, also after a failure, but not the mode I
   expect(await target.getMode(undefined)).toBe('READWRITE');
 });
 
+test('the status 400 is accepted for the list of aliases, but not for a config, which would be lost', async () => {
+  const source = await createSource();
+  const expected = await readContent(source);
+  const badRequest = new RegistryError(400, 'Bad Request');
+  const listSchemas = source.listSchemas.bind(source);
+  vi.spyOn(source, 'listSchemas').mockImplementation((options) => (options?.aliases ? Promise.reject(badRequest) : listSchemas(options)));
+
+  expect(await readContent(source)).toEqual(expected);
+
+  vi.spyOn(source, 'getConfig').mockRejectedValue(badRequest);
+  await expect(readContent(source)).rejects.toBe(badRequest);
+});
+
 test('ids and versions that the target uses for other schemas are conflicts', async () => {
   const target = createTestRegistry();
   await target.register('m', record('Own'));
