@@ -1,5 +1,6 @@
 """The confluent-kafka (librdkafka) program for test/compatibility/clients/transactions. test/compatibility/clients/README.md describes its commands and output."""
 
+import faulthandler
 import sys
 import threading
 
@@ -63,6 +64,14 @@ def copy(bootstrap, source, target, group, partitions, copies, abort_every, tran
                 place.offset = OFFSET_BEGINNING
             consumer.seek(place)
 
+    def send_offsets() -> None:
+        """Exits if the call outlasts the transaction. It hangs if the group's coordinator has left the metadata (librdkafka issue 5511)."""
+        faulthandler.dump_traceback_later(int(timeout_ms) / 1000, exit=True)
+        try:
+            producer.send_offsets_to_transaction(consumer.position(consumer.assignment()), consumer.consumer_group_metadata(), 60)
+        finally:
+            faulthandler.cancel_dump_traceback_later()
+
     consumer.subscribe([source], on_assign=lambda *_: moved.set(), on_revoke=lambda *_: moved.set())
     transactions = 0
     while not stop.is_set():
@@ -83,7 +92,7 @@ def copy(bootstrap, source, target, group, partitions, copies, abort_every, tran
             for message in messages:
                 for i in range(int(copies)):
                     producer.produce(target, key=message.key(), value=message.value(), partition=(message.partition() + i) % int(partitions))
-            producer.send_offsets_to_transaction(consumer.position(consumer.assignment()), consumer.consumer_group_metadata(), 60)
+            send_offsets()
             if int(abort_every) > 0 and transactions % int(abort_every) == 1:
                 producer.abort_transaction(60)
                 start_again()
