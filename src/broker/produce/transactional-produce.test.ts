@@ -104,10 +104,20 @@ describe('Transactional produce', () => {
     await send({ sequence: 0 });
 
     expect(await broker.done(dispatchProduce({ sequence: 1 }))).toMatchObject({ errorCode: 'NONE', baseOffset: 1n });
-    await mark();
     expect(await broker.done(dispatchProduce({ sequence: 1 }))).toMatchObject({ errorCode: 'NONE', baseOffset: 1n });
 
     expect(questions).toHaveLength(1);
+  });
+
+  test.each([
+    true,
+    false,
+  ])('a batch of an ended transaction is rejected, and does not disturb the next (I3, commit: %s)', async (commit) => {
+    await send({ sequence: 0 });
+    await mark({ commit });
+
+    expect(await broker.done(dispatchProduce({ sequence: 0 }))).toMatchObject({ errorCode: 'OUT_OF_ORDER_SEQUENCE_NUMBER' });
+    expect(await send({ sequence: 1 })).toMatchObject({ errorCode: 'NONE', baseOffset: 2n });
   });
 
   test('pipelined batches of a transaction keep their order while the first batch waits for verification (I1)', async () => {

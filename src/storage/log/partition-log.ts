@@ -200,7 +200,10 @@ export class PartitionLog implements ReplicaLog {
     const received = input instanceof RecordBatch ? [input] : splitBatches(input);
     assert(origin === 'client' ? received.length === 1 : received.length > 0, 'an append needs a batch, and that of a producer only one');
     const duplicate = origin === 'client' && received[0]!.producerId >= 0n ? producers.duplicateOf(received[0]!) : undefined;
-    if (duplicate) return this.#duplicateInfo(duplicate);
+    if (duplicate) {
+      producers.checkDuplicate(received[0]!, duplicate);
+      return this.#duplicateInfo(duplicate);
+    }
     for (const batch of received) if (batch.producerId >= 0n) producers.check(batch, origin, transactionVersion);
     if (hasAssignedOffsets) assertContiguousOffsets(received, firstOffset);
     if (origin === 'client' || origin === 'restore') this.#admit(records.length);

@@ -114,6 +114,26 @@ describe('producer states of idempotent producers', () => {
 });
 
 describe('producer states of transactional producers', () => {
+  test.each([
+    'no',
+    'clean',
+    'crash',
+  ] as const)('only a batch of the open transaction is a duplicate, after %s restart (I3)', async (restart) => {
+    const world = startWorld();
+    const { directory, log: written } = await createLog(world);
+    send(written, { sequence: 0, isTransactional: true });
+    endTransaction(written, 'COMMIT');
+    send(written, { sequence: 1, isTransactional: true });
+    endTransaction(written, 'ABORT');
+    send(written, { sequence: 2, isTransactional: true });
+    await written.flush();
+
+    const log = restart === 'no' ? written : await reopenLog(world, restart, () => directory.close());
+
+    for (const sequence of [0, 1]) expect(() => send(log, { sequence, isTransactional: true })).toThrow('in an earlier transaction');
+    expect(send(log, { sequence: 2, isTransactional: true })).toMatchObject({ firstOffset: 4n, duplicate: true });
+  });
+
   test.each(['clean', 'crash'] as const)('open and aborted transactions are restored after a %s shutdown', async (how) => {
     const world = startWorld();
     const { directory, log } = await createLog(world);

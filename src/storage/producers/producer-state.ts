@@ -84,6 +84,22 @@ export class ProducerStates {
   }
 
   /**
+   * Checks that a transactional duplicate belongs to the open transaction (I3). librdkafka and kafkajs reuse the sequence numbers of an
+   * unacknowledged batch in their next transaction. Apache Kafka takes those new records for a retry, and loses them.
+   * @param original the result of {@link duplicateOf}
+   * @throws KafkaError OUT_OF_ORDER_SEQUENCE_NUMBER
+   */
+  checkDuplicate({ isTransactional, producerId, baseSequence }: RecordBatch, original: ProducerBatch): void {
+    const { currentTxnFirstOffset } = this.#producers.get(producerId)!;
+    const isInOpenTransaction = currentTxnFirstOffset >= 0n && original.lastOffset >= currentTxnFirstOffset;
+    if (isTransactional && !isInOpenTransaction)
+      throw new KafkaError(
+        'OUT_OF_ORDER_SEQUENCE_NUMBER',
+        `Producer ${producerId} used sequence ${baseSequence} in an earlier transaction`,
+      );
+  }
+
+  /**
    * Checks whether the producer epoch, sequence number and transaction state allow an append of the batch.
    * @throws KafkaError INVALID_PRODUCER_EPOCH, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_TXN_STATE, TRANSACTION_COORDINATOR_FENCED
    */

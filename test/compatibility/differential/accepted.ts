@@ -142,6 +142,14 @@ export const requestDifferences: readonly AcceptedDifference[] = [
     alsoCauses: [/^restarting-v2: (abort|commit) as the old producer:/],
   },
   {
+    here: 'A batch that repeats the epoch and sequence numbers of an ended transaction returns OUT_OF_ORDER_SEQUENCE_NUMBER.',
+    kafka: 'It is acknowledged as a duplicate, and not written.',
+    because:
+      'Data loss: librdkafka and kafkajs reuse the numbers of an unacknowledged batch for new records, and would commit without them.',
+    where: [/^aborting-v1: write another record with the aborted sequence: .*errorCode "OUT_OF_ORDER_SEQUENCE_NUMBER" \/ "NONE"$/],
+    alsoCauses: [/^aborting-v1: write another record with the aborted sequence:/],
+  },
+  {
     here: 'A control batch from a client returns INVALID_RECORD.',
     kafka: 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED.',
     because: 'Both reasons are true; only their order differs.',

@@ -99,6 +99,7 @@ function casesOf(hasVersion2: boolean): ComparisonCase[] {
   const committing = new Producer('committing', hasVersion2);
   const recovering = new Producer('recovering', hasVersion2);
   const restarting = new Producer('restarting', hasVersion2);
+  const aborting = new Producer('aborting', hasVersion2);
   const previous = hasVersion2 ? -1 : 0;
   return [
     plain.init('get a producer id'),
@@ -151,6 +152,14 @@ function casesOf(hasVersion2: boolean): ComparisonCase[] {
     restarting.init('get the next epoch during a transaction', { recover: 0 }),
     restarting.ended('after getting the next epoch'),
     restarting.init('repeat the request for the next epoch', { recover: 0 }),
+
+    aborting.init('get a producer id'),
+    ...aborting.write('before the abort'),
+    aborting.end('abort', false),
+    aborting.ended('after the abort'),
+    ...aborting.write('another record with the aborted sequence'),
+    aborting.end('abort again', false),
+    aborting.ended('after the second abort'),
   ];
 }
 
