@@ -33,3 +33,16 @@ test('after adopt, the stored offsets.retention.minutes does not override a valu
   expect(await runInProcess(['graduate', directory])).toMatchObject({ code: 0 });
   expect(readFileSync(file, 'utf8').split('\n')).toContain(setting(129_600));
 });
+
+test.each([
+  setting(10_080),
+  '',
+])('after adopt, a short stored offsets.retention.minutes does not override the default: "%s"', async (line) => {
+  const { directory, file } = await graduateWith('default', 60);
+  writeFileSync(file, readFileSync(file, 'utf8').replace(setting(60), line));
+
+  expect(await runInProcess(['adopt', directory])).toMatchObject({ code: 0 });
+
+  expect(await runInProcess(['graduate', directory])).toMatchObject({ code: 0 });
+  expect(readFileSync(file, 'utf8').split('\n')).not.toContain(setting(60));
+});

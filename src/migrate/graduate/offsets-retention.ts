@@ -1,5 +1,5 @@
 /** `offsets.retention.minutes` can be stored in the metadata here, but Apache Kafka reads it only from its file. */
-import { configResourceCodes, type MetadataImage } from '#metadata';
+import { brokerConfigs, configResourceCodes, type MetadataImage } from '#metadata';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { settingsFromKafka } from './saved-settings.ts';
 import type { StoppedCluster } from './stopped-cluster.ts';
@@ -16,7 +16,9 @@ export function offsetsRetentionForKafka({ configs }: MetadataImage, brokerId: n
 export function deleteOutdatedOffsetsRetention({ disk, image, brokers }: StoppedCluster): MetadataRecord[] {
   const hasChanged = brokers.some(({ id, directory }) => {
     const inFile = settingsFromKafka(disk, directory).get(name);
-    return inFile !== undefined && inFile !== offsetsRetentionForKafka(image, id).get(name);
+    const stored = offsetsRetentionForKafka(image, id).get(name);
+    // A file without a value may also be from an interrupted `graduate`, so the default replaces only a shorter time.
+    return inFile === undefined ? Number(stored) < Number(brokerConfigs.get(name)!.default) : inFile !== stored;
   });
   if (!hasChanged) return [];
   return [...image.configs.names('broker')]
