@@ -21,7 +21,16 @@ test.each([
 
   const json = await world.finish(Promise.resolve(world.node('broker').platform.clock.scheduler.run(toJsonInSteps(response))));
 
-  expect(json).toBe(toJson(response));
+  expect(String(json)).toBe(toJson(response));
+});
+
+test('a long response is encoded while it is serialized, so that it never is one string', async () => {
+  const world = new SimulatedWorld({ seed: 1 });
+  const { scheduler } = world.node('broker').platform.clock;
+  const serialize = (response: unknown) => world.finish(Promise.resolve(scheduler.run(toJsonInSteps(response))));
+
+  expect(await serialize({ results: [{ json: 'a'.repeat(1_000_000) }] })).toBeInstanceOf(Buffer);
+  expect(await serialize({ results: [{ json: 'a' }] })).toBe('{"results":[{"json":"a"}]}');
 });
 
 test('a long list is serialized in several turns of the event loop', async () => {

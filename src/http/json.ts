@@ -8,33 +8,74 @@ export function toJson(value: unknown): string {
   return JSON.stringify(value, (_, each: unknown) => (typeof each === 'bigint' ? toJsonInteger(each) : each));
 }
 
-/** Serializes a response like {@link toJson}, with a step for each entry of its lists, and for each slice of a long string. */
-export function* toJsonInSteps(response: unknown): Steps<string> {
-  if (typeof response !== 'object' || response === null || Array.isArray(response)) return yield* serializeField(response);
-  const fields: string[] = [];
-  for (const [name, value] of Object.entries(response))
-    if (value !== undefined) fields.push(`${JSON.stringify(name)}:${yield* serializeField(value)}`);
-  return `{${fields.join()}}`;
+/**
+ * Serializes a response like {@link toJson}, with a step for each entry of its lists, and for each slice of a long string.
+ * @returns text, or a buffer with UTF-8 if the response is longer than a slice
+ */
+export function* toJsonInSteps(response: unknown): Steps<string | Buffer> {
+  const output = new Output();
+  yield* writeObject(response, output);
+  return yield* output.finish();
 }
 
-function* serializeField(value: unknown): Steps<string> {
-  if (isLongString(value)) return yield* serializeLongString(value);
-  if (!Array.isArray(value)) return toJson(value);
-  const entries: string[] = [];
-  for (const entry of value) {
-    entries.push(hasLongString(entry) ? yield* toJsonInSteps(entry) : toJson(entry ?? null));
+/** Encodes its text slice by slice. One string of megabytes would be copied in a single step, and cause long garbage collections. */
+class Output {
+  readonly #encoded: Buffer[] = [];
+  #text = '';
+
+  write(text: string): void {
+    this.#text += text;
+    if (this.#text.length <= sliceLength) return;
+    this.#encoded.push(Buffer.from(this.#text));
+    this.#text = '';
+  }
+
+  *finish(): Steps<string | Buffer> {
+    if (this.#encoded.length === 0) return this.#text;
+    const parts = [...this.#encoded, Buffer.from(this.#text)];
+    const bytes = Buffer.allocUnsafe(parts.reduce((sum, { length }) => sum + length, 0));
+    let offset = 0;
+    for (const part of parts) {
+      offset += part.copy(bytes, offset);
+      yield;
+    }
+    return bytes;
+  }
+}
+
+function* writeObject(object: unknown, output: Output): Steps<void> {
+  if (typeof object !== 'object' || object === null || Array.isArray(object)) return yield* writeField(object, output);
+  output.write('{');
+  let separator = '';
+  for (const [name, value] of Object.entries(object)) {
+    if (value === undefined) continue;
+    output.write(`${separator}${JSON.stringify(name)}:`);
+    yield* writeField(value, output);
+    separator = ',';
+  }
+  output.write('}');
+}
+
+function* writeField(value: unknown, output: Output): Steps<void> {
+  if (isLongString(value)) return yield* writeLongString(value, output);
+  if (!Array.isArray(value)) return output.write(toJson(value));
+  output.write('[');
+  for (const [index, entry] of value.entries()) {
+    if (index > 0) output.write(',');
+    if (hasLongString(entry)) yield* writeObject(entry, output);
+    else output.write(toJson(entry ?? null));
     yield;
   }
-  return `[${entries.join()}]`;
+  output.write(']');
 }
 
-function* serializeLongString(text: string): Steps<string> {
-  let json = '';
+function* writeLongString(text: string, output: Output): Steps<void> {
+  output.write('"');
   for (const slice of slicesOf(text)) {
-    json += JSON.stringify(slice).slice(1, -1);
+    output.write(JSON.stringify(slice).slice(1, -1));
     yield;
   }
-  return `"${json}"`;
+  output.write('"');
 }
 
 /** Splits a text into slices that are short enough for one step. It never splits a surrogate pair. */

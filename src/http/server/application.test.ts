@@ -25,6 +25,18 @@ async function post(url: string, payload: string | Buffer | object, headers: Rec
 }
 
 describe('the HTTP API', () => {
+  test.each([1, 200_000])('a JSON response with a text of %i characters has the content type of JSON', async (length) => {
+    const text = 'é'.repeat(length);
+    const schema = { type: 'AVRO', text: '"string"' };
+    const size = length === 1 ? Buffer.of(4) : Buffer.of(0x80, 0xea, 0x30); // The number of bytes as Avro's variable-length integer.
+    const base64 = Buffer.concat([size, Buffer.from(text)]).toString('base64');
+
+    const response = await post('/v1/topics/orders/decode', { schema, data: [{ base64 }] });
+
+    expect(response.headers['content-type']).toBe('application/json; charset=utf-8');
+    expect(response.json().results).toEqual([{ json: JSON.stringify(text) }]);
+  });
+
   test('POST /produce and other routes return 503 with the reason if the cluster does not become ready in time', async () => {
     backend.ready = false;
 

@@ -85,11 +85,12 @@ async function serve(route: Route, context: RouteContext, validator: InputValida
       reply.code(route.status ?? 200);
       result = await clock.scheduler.run(toJsonInSteps(result));
     }
-    if (typeof result !== 'string' || reply.hasHeader('content-type')) return result;
+    const isJson = route.kind === 'json' || typeof result === 'string';
+    if (!isJson || reply.hasHeader('content-type')) return result;
     const { contentType } = route.api;
     reply.header('content-type', contentType ?? jsonContentType);
     // Fastify would add a charset to the content type of a string.
-    return contentType === undefined ? result : Buffer.from(result);
+    return contentType !== undefined && typeof result === 'string' ? Buffer.from(result) : result;
   } catch (error) {
     throw httpProblemOfException(error, route.method === 'GET' ? 'read' : 'write', 'the cluster');
   } finally {
