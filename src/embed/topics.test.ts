@@ -47,7 +47,7 @@ test('a topic is replaced again if a client auto-creates it between its deletion
   expect(partitionCounts.get('orders')).toBe(3);
 });
 
-test('replacing a topic fails if a client is always faster', async () => {
+test('replacing a topic fails if a client auto-creates it during every attempt', async () => {
   const { cluster } = controllerWithRaces(Number.POSITIVE_INFINITY);
 
   await expect(replaceTopics(cluster, ['orders'], ordersTopics)).rejects.toMatchObject({ errorName: 'TOPIC_ALREADY_EXISTS' });

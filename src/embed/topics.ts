@@ -27,7 +27,7 @@ export async function replaceTopics(cluster: DirectCluster, deleted: readonly st
   let creations: readonly TopicCreation[] = topics.map(toTopicCreation);
   for (let attempt = 1; attempt <= maxReplaceAttempts; attempt++) {
     const [, existed] = await Promise.all([deleteTopics(cluster, names), createMissing(cluster, creations)]);
-    // If a request had to be sent again, the topics may have been created before they were deleted.
+    // After a retry, CreateTopics may have arrived before DeleteTopics.
     creations = await createMissing(cluster, existed);
     if (creations.length === 0) return;
     // A client has auto-created these topics between the two requests, so replace them again.

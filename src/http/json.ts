@@ -18,7 +18,7 @@ export function* toJsonInSteps(response: unknown): Steps<string | Buffer> {
   return yield* output.finish();
 }
 
-/** Encodes its text slice by slice. One string of megabytes would be copied in a single step, and cause long garbage collections. */
+/** Collects JSON as UTF-8 chunks. Building one large string instead would block the event loop with copies and garbage collections. */
 class Output {
   readonly #encoded: Buffer[] = [];
   #text = '';

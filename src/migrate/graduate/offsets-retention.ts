@@ -17,8 +17,9 @@ export function deleteOutdatedOffsetsRetention({ disk, image, brokers }: Stopped
   const hasChanged = brokers.some(({ id, directory }) => {
     const inFile = settingsFromKafka(disk, directory).get(name);
     const stored = offsetsRetentionForKafka(image, id).get(name);
-    // A file without a value may also be from an interrupted `graduate`, so the default replaces only a shorter time.
-    return inFile === undefined ? Number(stored) < Number(brokerConfigs.get(name)!.default) : inFile !== stored;
+    if (inFile !== undefined) return inFile !== stored;
+    // Kafka used the default, or `graduate` was interrupted before it wrote the file. Keep the longer retention.
+    return Number(stored) < Number(brokerConfigs.get(name)!.default);
   });
   if (!hasChanged) return [];
   return [...image.configs.names('broker')]

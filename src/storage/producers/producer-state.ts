@@ -85,7 +85,7 @@ export class ProducerStates {
 
   /**
    * Checks that a transactional duplicate belongs to the open transaction (I3). librdkafka and kafkajs reuse the sequence numbers of an
-   * unacknowledged batch in their next transaction. Apache Kafka takes those new records for a retry, and loses them.
+   * unacknowledged batch in their next transaction. Apache Kafka treats the new batch as a retry, and drops it.
    * @param original the result of {@link duplicateOf}
    * @throws KafkaError OUT_OF_ORDER_SEQUENCE_NUMBER
    */
