@@ -40,7 +40,7 @@ export function readStartupSettings(configs: EffectiveConfigs, memoryBytes: numb
     memory: readMemoryLimits(configs, memoryBytes),
     limits: {
       maxFrameBytes: number('socket.request.max.bytes'),
-      maxUntrustedFrameBytes: number('sasl.server.max.receive.size'),
+      maxLoginFrameBytes: number('sasl.server.max.receive.size'),
       maxIdleMs: number('connections.max.idle.ms'),
       ...readConnectionLimits(configs, emptyImage),
     },

@@ -84,7 +84,7 @@ export class FakeClient implements ClientConnection {
   isEnding = false;
   peerCertificate: PeerCertificate | undefined;
   principal: Principal = anonymous;
-  trusted = false;
+  hasLoggedIn = false;
   closed = false;
   sendsFiles = false;
   clientSoftware?: { name: string; version: string };

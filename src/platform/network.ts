@@ -134,6 +134,8 @@ export interface Connection {
    * false for a simulated connection, which does not support TLS.
    */
   startTls(server: TlsServer, unread: Buffer): boolean;
+  /** Whether the handshake that {@link startTls} has begun is complete. */
+  readonly hasCompletedTls?: boolean;
   /** The verified certificate of the TLS client. It is known before the first decrypted bytes arrive. */
   readonly peerCertificate: PeerCertificate | undefined;
 }

@@ -30,8 +30,8 @@ export interface ClientConnection {
   readonly certificateUser?: string | undefined;
   /** The authenticated identity of the client. Request handlers set it when the client has authenticated. */
   principal: Principal;
-  /** Whether the client has sent a valid request. If so, the maximum request size is socket.request.max.bytes. */
-  trusted: boolean;
+  /** Whether the client has logged in with SASL. Until then, a listener with SASL gives it little time and memory. */
+  hasLoggedIn: boolean;
   /**
    * Whether each request must be checked before it is handled: before the login on a listener with SASL, and during a session that expires.
    */

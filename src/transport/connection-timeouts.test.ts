@@ -1,68 +1,65 @@
 import { expect, test } from 'vitest';
 import { type ConnectionActivity, ConnectionTimeouts } from './connection-timeouts.ts';
 import { defaultLimits } from './limits.ts';
-import { MemoryBudget } from './memory-budget.ts';
 
 const idle: ConnectionActivity = {
   state: 'kafka',
-  tlsSince: undefined,
+  pendingSetup: undefined,
   isMuted: false,
-  awaitsLogin: false,
+  blocksResponses: false,
   requestsInProgress: 0,
   unsentBytes: 0,
   partialRequestBytes: undefined,
-  hasReservedMemory: false,
+  blocksRequests: false,
   blockingMs: 0,
 };
 
 test.each<{ activity: Partial<ConnectionActivity>; expectedS: number; reason: string }>([
-  { activity: { state: 'sniffing' }, expectedS: 5, reason: 'sent no request after it connected' },
-  { activity: { state: 'sniffing', tlsSince: 3000 }, expectedS: 13, reason: 'sent no request after the start of its TLS handshake' },
+  { activity: { state: 'sniffing' }, expectedS: 600, reason: 'is idle' },
+  { activity: { pendingSetup: 'first byte' }, expectedS: 5, reason: 'sent nothing for 5 s' },
+  { activity: { pendingSetup: 'TLS handshake' }, expectedS: 30, reason: 'did not complete its TLS handshake within 30 s' },
+  { activity: { pendingSetup: 'login' }, expectedS: 10, reason: 'has not logged in, and sent nothing for 10 s' },
+  { activity: { pendingSetup: 'login', requestsInProgress: 1 }, expectedS: 30, reason: 'did not complete its login within 30 s' },
   { activity: { state: 'ending' }, expectedS: 61, reason: 'did not close its side of the connection' },
-  { activity: { awaitsLogin: true }, expectedS: 10, reason: 'did not log in within 10 s' },
-  { activity: { unsentBytes: 64 * 1024 }, expectedS: 61, reason: 'does not read its responses (65536 bytes pending)' },
+  { activity: { unsentBytes: 100 }, expectedS: 600, reason: 'does not read 100 bytes of responses (connections.max.idle.ms)' },
+  { activity: { unsentBytes: 100, blocksResponses: true, isMuted: true }, expectedS: 20, reason: 'does not read 100 bytes' },
+  { activity: { partialRequestBytes: 1e6, blocksRequests: true }, expectedS: 21, reason: 'sends a request too slowly while other' },
   { activity: { partialRequestBytes: 4 }, expectedS: 60, reason: 'sent an incomplete request and then no more data' },
   { activity: {}, expectedS: 600, reason: 'is idle' },
 ])('a connection with $activity is closed after $expectedS s: it $reason', ({ activity, expectedS, reason }) => {
-  const { timeouts } = createTimeouts();
+  const timeouts = createTimeouts();
 
-  expect(runUntilExpired(timeouts, { ...idle, ...activity })).toEqual([expectedS, reason]);
+  expect(runUntilExpired(timeouts, { ...idle, ...activity })).toEqual([expectedS, expect.stringContaining(reason)]);
 });
 
 test.each<Partial<ConnectionActivity>>([
   { requestsInProgress: 1 },
   { isMuted: true },
-  { isMuted: true, state: 'sniffing' },
+  { isMuted: true, pendingSetup: 'first byte' },
 ])('a connection with %o stays open', (activity) => {
-  const { timeouts } = createTimeouts();
+  const timeouts = createTimeouts();
 
   expect(runUntilExpired(timeouts, { ...idle, ...activity })).toBeUndefined();
 });
 
-test('a request that holds memory must be complete after 20 s if other requests wait for memory', () => {
-  const { timeouts, memory } = createTimeouts();
-  const activity = { ...idle, partialRequestBytes: 1_000_000, hasReservedMemory: true };
-  memory.requests.add(memory.requests.limitBytes);
-  memory.requests.reserve(100_000, () => {});
-
-  expect(runUntilExpired(timeouts, activity)).toEqual([21, expect.stringContaining('while other requests wait for its memory')]);
+test('a stall of the broker does not count against a client whose bytes wait in the socket', () => {
+  expect(createTimeouts().check(3_600_000, { ...idle, pendingSetup: 'first byte' })).toBeUndefined();
 });
 
 test('the time for an incomplete request restarts when the server reads from the connection again', () => {
-  const { timeouts } = createTimeouts();
+  const timeouts = createTimeouts();
   const activity = { ...idle, partialRequestBytes: 4 };
   for (let second = 1; second < 60; second++) timeouts.check(second * 1000, activity);
 
   timeouts.resume();
 
-  expect(timeouts.check(60_000, activity)).toBeUndefined();
+  for (let second = 60; second < 120; second++) expect(timeouts.check(second * 1000, activity)).toBeUndefined();
   expect(timeouts.check(120_000, activity)?.errorKind).toBe('stuck');
 });
 
 /** Creates the timeouts of a connection that was accepted at time 0. */
 function createTimeouts() {
-  const memory = new MemoryBudget(1_000_000);
-  return { timeouts: new ConnectionTimeouts(defaultLimits, memory, 0), memory };
+  return new ConnectionTimeouts(defaultLimits, 0);
 }
 
 /** Checks the timeouts once per second for an hour. Returns the second and the reason of the first expired timeout. */

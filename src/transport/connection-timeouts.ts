@@ -1,5 +1,4 @@
-import { isFrameTooSlow, readTimeoutFor, type ServerLimits } from './limits.ts';
-import type { MemoryBudget } from './memory-budget.ts';
+import { isFrameTooSlow, type ServerLimits } from './limits.ts';
 
 /**
  * State of a client connection. 'sniffing': its protocol is not known yet. 'kafka': it sends Kafka requests. 'ending': the server has closed
@@ -7,22 +6,26 @@ import type { MemoryBudget } from './memory-budget.ts';
  */
 export type ConnectionState = 'sniffing' | 'kafka' | 'ending' | 'gone';
 
+/** The step that a client must take before it may send ordinary requests. A listener without TLS and SASL has none. */
+export type SetupStep = 'first byte' | 'TLS handshake' | 'login';
+
+export const timeoutCheckIntervalMs = 1_000;
+
 /** What a connection is doing at the time of a timeout check. */
 export interface ConnectionActivity {
   readonly state: ConnectionState;
-  /** When the TLS handshake started; undefined without TLS. */
-  readonly tlsSince: number | undefined;
-  /** Whether the connection is muted because of a quota. The timeouts start when it is unmuted. */
+  readonly pendingSetup: SetupStep | undefined;
+  /** Whether the connection is muted because of a quota. This time does not count. */
   readonly isMuted: boolean;
-  /** Whether the client must still log in. */
-  readonly awaitsLogin: boolean;
   readonly requestsInProgress: number;
   /** Response bytes that the client has not received yet. */
   readonly unsentBytes: number;
+  /** Whether other responses wait for the memory of these bytes. */
+  readonly blocksResponses: boolean;
   /** Bytes received of an incomplete request; undefined if there is none, or if the server is not reading it. */
   readonly partialRequestBytes: number | undefined;
-  /** Whether memory is reserved for the incomplete request. */
-  readonly hasReservedMemory: boolean;
+  /** Whether other requests wait for the memory of the incomplete request. */
+  readonly blocksRequests: boolean;
   /** Time that other connections have waited for the memory of this connection's decoded requests. */
   readonly blockingMs: number;
 }
@@ -37,8 +40,10 @@ export interface ExpiredTimeout {
 }
 
 /**
- * Timeouts of a client connection: first request, login, incomplete requests, unread responses and idle time. They are checked once per
+ * Timeouts of a client connection: TLS handshake, login, incomplete requests, unread responses and idle time. They are checked once per
  * second, so that requests need no timers.
+ *
+ * All times are ages of the connection. It does not age while it is muted or the broker is stalled, because the client is not to blame.
  */
 export class ConnectionTimeouts {
   // Set these flags when the event happens. The next check stores its time, because reading the clock for each request is expensive.
@@ -47,21 +52,20 @@ export class ConnectionTimeouts {
   /** Whether the client has received all responses. */
   hasDrained = false;
   readonly #limits: ServerLimits;
-  readonly #memory: MemoryBudget;
-  readonly #acceptedAt: number;
-  #lastReceivedAt: number;
-  #lastActiveAt: number;
-  #lastProgressAt: number;
+  #checkedAt: number;
+  #ageMs = 0;
+  #lastReceivedAt = 0;
+  #lastActiveAt = 0;
+  #lastProgressAt = 0;
   #previousUnsentBytes = 0;
   #endingSince: number | undefined;
   /** When a check first saw the current incomplete request. */
   #requestSince: number | undefined;
 
   /** @param now monotonic time at which the connection was accepted */
-  constructor(limits: ServerLimits, memory: MemoryBudget, now: number) {
+  constructor(limits: ServerLimits, now: number) {
     this.#limits = limits;
-    this.#memory = memory;
-    this.#acceptedAt = this.#lastReceivedAt = this.#lastActiveAt = this.#lastProgressAt = now;
+    this.#checkedAt = now;
   }
 
   /** Called when a request is complete. */
@@ -78,62 +82,71 @@ export class ConnectionTimeouts {
   /** Returns a timeout that has expired. Returns undefined if the connection may stay open. */
   check(now: number, activity: ConnectionActivity): ExpiredTimeout | undefined {
     this.#updateTimes(now, activity);
-    const { state, unsentBytes, partialRequestBytes } = activity;
-    if (state === 'sniffing') return this.#checkFirstRequest(now, activity.tlsSince);
-    if (unsentBytes > 0 && now - this.#lastProgressAt >= this.#readTimeoutMs(unsentBytes))
-      return { close: 'immediately', errorKind: 'stalled', reason: `does not read its responses (${unsentBytes} bytes pending)` };
-    if (activity.blockingMs >= this.#limits.contendedTimeoutMs)
+    const { state, pendingSetup, unsentBytes, partialRequestBytes } = activity;
+    const { contendedTimeoutMs, maxIdleMs } = this.#limits;
+    // Most consumers do not read while their handler runs. That may take minutes, unless it harms others.
+    if (unsentBytes > 0 && this.#since(this.#lastProgressAt) >= (activity.blocksResponses ? contendedTimeoutMs : maxIdleMs)) {
+      const limit = activity.blocksResponses
+        ? 'while others wait for their memory (queued.max.request.bytes)'
+        : '(connections.max.idle.ms)';
+      return { close: 'immediately', errorKind: 'stalled', reason: `does not read ${unsentBytes} bytes of responses ${limit}` };
+    }
+    if (activity.blockingMs >= contendedTimeoutMs)
       return { close: 'immediately', errorKind: 'slow', reason: 'keeps a request with long lists open while others wait for its memory' };
-    if (state === 'ending') return this.#checkEnding(now, unsentBytes);
-    if (activity.awaitsLogin && now - this.#acceptedAt >= this.#limits.loginTimeoutMs)
-      return { close: 'after responses', errorKind: 'login', reason: `did not log in within ${this.#limits.loginTimeoutMs / 1000} s` };
-    if (partialRequestBytes !== undefined) return this.#checkPartialRequest(now, partialRequestBytes, activity.hasReservedMemory);
-    return now - this.#lastActiveAt >= this.#limits.maxIdleMs ? { close: 'after responses', reason: 'is idle' } : undefined;
+    if (state === 'ending') return this.#checkEnding(unsentBytes > 0 && pendingSetup === undefined);
+    if (pendingSetup !== undefined) return this.#checkSetup(pendingSetup);
+    if (partialRequestBytes !== undefined) return this.#checkPartialRequest(partialRequestBytes, activity.blocksRequests);
+    return this.#since(this.#lastActiveAt) >= maxIdleMs ? { close: 'after responses', reason: 'is idle' } : undefined;
   }
 
-  #updateTimes(now: number, { isMuted, requestsInProgress, unsentBytes }: ConnectionActivity): void {
-    const hasReceived = this.hasReceived || isMuted;
-    if (hasReceived) this.#lastReceivedAt = now;
-    if (hasReceived || this.hasSent || unsentBytes > 0 || requestsInProgress > 0) this.#lastActiveAt = now;
-    if (unsentBytes === 0 || unsentBytes < this.#previousUnsentBytes || this.hasDrained) this.#lastProgressAt = now;
+  #since(ageMs: number): number {
+    return this.#ageMs - ageMs;
+  }
+
+  #updateTimes(now: number, { isMuted, blocksResponses, requestsInProgress, unsentBytes }: ConnectionActivity): void {
+    // A muted client can still read, and must do so if it blocks others.
+    if (!isMuted || blocksResponses) this.#ageMs += Math.min(now - this.#checkedAt, 2 * timeoutCheckIntervalMs);
+    this.#checkedAt = now;
+    if (this.hasReceived) this.#lastReceivedAt = this.#ageMs;
+    if (this.hasReceived || this.hasSent || unsentBytes > 0 || requestsInProgress > 0) this.#lastActiveAt = this.#ageMs;
+    if (unsentBytes === 0 || unsentBytes < this.#previousUnsentBytes || this.hasDrained) this.#lastProgressAt = this.#ageMs;
     this.#previousUnsentBytes = unsentBytes;
     this.hasReceived = this.hasSent = this.hasDrained = false;
   }
 
-  #checkFirstRequest(now: number, tlsSince: number | undefined): ExpiredTimeout | undefined {
-    const { sniffTimeoutMs, tlsTimeoutMs } = this.#limits;
-    // A client must not extend the time for its TLS handshake by sending it slowly.
-    const hasExpired = tlsSince === undefined ? now - this.#lastReceivedAt >= sniffTimeoutMs : now - tlsSince >= tlsTimeoutMs;
-    if (!hasExpired) return undefined;
-    const stage = tlsSince === undefined ? 'it connected' : 'the start of its TLS handshake';
-    return { close: 'immediately', reason: `sent no request after ${stage}` };
+  #checkSetup(step: SetupStep): ExpiredTimeout | undefined {
+    const { firstByteTimeoutMs, setupSilenceMs, setupTimeoutMs } = this.#limits;
+    const expire = (reason: string): ExpiredTimeout => ({ close: 'immediately', errorKind: step, reason });
+    if (step === 'first byte' && this.#ageMs >= firstByteTimeoutMs)
+      return expire(`sent nothing for ${firstByteTimeoutMs / 1000} s, but this listener requires TLS or a login`);
+    if (this.#ageMs >= setupTimeoutMs) return expire(`did not complete its ${step} within ${setupTimeoutMs / 1000} s`);
+    // The bytes of a handshake are not visible here, so its silence cannot be measured.
+    if (step === 'TLS handshake') this.#lastActiveAt = this.#ageMs;
+    if (this.#since(this.#lastActiveAt) >= setupSilenceMs)
+      return expire(`has not logged in, and sent nothing for ${setupSilenceMs / 1000} s`);
+    return undefined;
   }
 
-  #checkEnding(now: number, unsentBytes: number): ExpiredTimeout | undefined {
-    this.#endingSince ??= now;
-    if (unsentBytes > 0 || now - this.#endingSince < this.#limits.readTimeoutMs) return undefined;
+  #checkEnding(mayReadOn: boolean): ExpiredTimeout | undefined {
+    this.#endingSince ??= this.#ageMs;
+    if (mayReadOn || this.#since(this.#endingSince) < this.#limits.closeTimeoutMs) return undefined;
     return { close: 'immediately', reason: 'did not close its side of the connection' };
   }
 
-  #checkPartialRequest(now: number, receivedBytes: number, hasReservedMemory: boolean): ExpiredTimeout | undefined {
+  #checkPartialRequest(receivedBytes: number, blocksRequests: boolean): ExpiredTimeout | undefined {
     const { frameTimeoutMs, contendedTimeoutMs } = this.#limits;
-    this.#requestSince ??= now;
-    const elapsedMs = now - this.#requestSince;
-    if (now - this.#lastReceivedAt >= frameTimeoutMs)
+    this.#requestSince ??= this.#ageMs;
+    const elapsedMs = this.#since(this.#requestSince);
+    if (this.#since(this.#lastReceivedAt) >= frameTimeoutMs)
       return { close: 'after responses', errorKind: 'stuck', reason: 'sent an incomplete request and then no more data' };
     if (isFrameTooSlow(this.#limits, elapsedMs, receivedBytes))
       return { close: 'after responses', errorKind: 'slow', reason: 'sends a request too slowly' };
-    if (hasReservedMemory && this.#memory.requests.waitingCount > 0 && elapsedMs >= contendedTimeoutMs)
+    if (blocksRequests && elapsedMs >= contendedTimeoutMs)
       return {
         close: 'after responses',
         errorKind: 'slow',
         reason: 'sends a request too slowly while other requests wait for its memory (queued.max.request.bytes)',
       };
     return undefined;
-  }
-
-  /** Maximum time without progress for a client that has unread responses. The time is shorter while other responses wait for memory. */
-  #readTimeoutMs(unsentBytes: number): number {
-    return this.#memory.responses.waitingCount > 0 ? this.#limits.contendedTimeoutMs : readTimeoutFor(this.#limits, unsentBytes);
   }
 }

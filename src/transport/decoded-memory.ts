@@ -34,8 +34,7 @@ export class DecodedMemory {
   /** Reserves memory for the next request. Returns false if the request must wait for `onReserved`. After that, it returns true. */
   reserve(decodedBytes: number): boolean {
     if (this.isReserved) return true;
-    // The largest requests run one at a time, but must leave room for smaller ones.
-    const bytes = Math.min(decodedBytes, this.#account.limitBytes / 2);
+    const bytes = this.#account.chargeFor(decodedBytes);
     this.#cancelReservation = this.#account.reserve(bytes, () => {
       if (!this.isWaiting) return;
       this.#cancelReservation = undefined;

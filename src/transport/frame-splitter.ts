@@ -8,6 +8,8 @@ const minBufferBytes = 1024;
 
 const noBytes = Buffer.alloc(0);
 
+type AdmitFrame = (frameBytes: number, receivedBytes: number) => boolean;
+
 /** Thrown for an invalid frame length. The rest of the byte stream cannot be parsed. */
 export class FrameError extends Error {
   /** The invalid frame length in bytes. */
@@ -29,7 +31,7 @@ export class FrameSplitter {
   /** Maximum frame size. A change applies to the next frame. */
   maxFrameBytes: number;
   readonly #minFrameBytes: number;
-  readonly #admit: ((frameBytes: number) => boolean) | undefined;
+  readonly #admit: AdmitFrame | undefined;
   /** Received chunks that were not copied into `#frame`. */
   #chunks: Buffer[] = [];
   /** Number of bytes at the start of the first chunk that were already returned in frames. */
@@ -44,10 +46,9 @@ export class FrameSplitter {
 
   /**
    * @param options.minFrameBytes minimum frame size: the size of a request or response header
-   * @param options.admit called before a frame that spans several chunks is buffered. If it returns false, {@link next} returns undefined.
-   * The next call of {@link next} calls `admit` again
+   * @param options.admit called by {@link next} for a frame that spans several chunks. If it returns false, {@link next} returns undefined
    */
-  constructor(options: { maxFrameBytes: number; minFrameBytes: number; admit?: (frameBytes: number) => boolean }) {
+  constructor(options: { maxFrameBytes: number; minFrameBytes: number; admit?: AdmitFrame }) {
     this.maxFrameBytes = options.maxFrameBytes;
     this.#minFrameBytes = options.minFrameBytes;
     this.#admit = options.admit;
@@ -89,9 +90,9 @@ export class FrameSplitter {
       const first = this.#chunks[0];
       if (first === undefined) return undefined;
       if (first.length - this.#start >= this.#size) return this.#finishFrame(this.#removeBytes(this.#size));
-      if (this.#admit?.(this.#size) === false) return undefined;
-      this.#startFrame();
     }
+    if (this.#admit?.(this.#size, Math.min(this.bufferedBytes, this.#size)) === false) return undefined;
+    if (this.#frame === undefined) this.#startFrame();
     return this.#filled < this.#size ? undefined : this.#finishFrame(this.#frame!);
   }
 

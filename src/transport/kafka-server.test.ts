@@ -1,6 +1,5 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { MemoryBudget } from './memory-budget.ts';
 import { detectProtocol } from './sniff.ts';
 import { type FakeConnection, settlePromises } from './testing.ts';
 import { requestFrame, startServer } from './testing-server.ts';
@@ -83,18 +82,6 @@ test('an HTTP request after a Kafka request on the same connection is rejected a
   await settlePromises();
   expect(String(peer.written)).toBe('one');
   expect(peer.isEnded).toBe(true);
-});
-
-test('a connection that sends nothing is closed after 5 s without a log line', async () => {
-  const { network, clock, lines } = await startServer();
-  const peer = network.accept();
-
-  await clock.advance(4_999);
-  expect(peer.isClosed).toBe(false);
-  await clock.advance(1_001);
-
-  expect(peer.isClosed).toBe(true);
-  expect(lines).toEqual([]);
 });
 
 test('responses are sent in the order of the requests, and in one write if they are ready together', async () => {
@@ -191,7 +178,7 @@ test('requests of a client wait while the client has too many unread responses',
   expect(peer.isPaused).toBe(false);
 });
 
-test('a client that never reads its responses is disconnected, but a slow client is not', async () => {
+test('a client that never reads its responses is disconnected after 10 minutes, but a slow client is not', async () => {
   const { network, clock, lines } = await startServer({ onRequest: () => [Buffer.alloc(640 * 1024)] });
   const stuck = network.accept({ host: 'stuck', port: 1 });
   const slow = network.accept({ host: 'slow', port: 2 });
@@ -200,7 +187,7 @@ test('a client that never reads its responses is disconnected, but a slow client
     peer.receive(requestFrame(1));
   }
 
-  for (let second = 0; second < 69; second++) {
+  for (let second = 0; second < 598; second++) {
     slow.pendingBytes -= 1000;
     await clock.advance(1_000);
   }
@@ -210,7 +197,7 @@ test('a client that never reads its responses is disconnected, but a slow client
   expect(stuck.isDestroyed).toBe(true);
   expect(slow.isClosed).toBe(false);
   expect(lines).toHaveLength(1);
-  expect(lines[0]).toContain('stuck:1 does not read its responses (655360 bytes pending)');
+  expect(lines[0]).toContain('stuck:1 does not read 655360 bytes of responses (connections.max.idle.ms)');
 });
 
 test('a connection with an incomplete frame is closed after 60 s without progress', async () => {
@@ -271,29 +258,6 @@ test('a request that is sent too slowly is rejected', async () => {
   expect(lines[0]).toContain('sends a request too slowly');
 });
 
-test('requests that do not fit into the memory budget wait before they are read, but small requests are served', async () => {
-  const memory = new MemoryBudget(8 * 1024 * 1024);
-  const { network, clock, requests } = await startServer({ memory, limits: { maxUntrustedFrameBytes: 100_000_000 } });
-  const peers = Array.from({ length: 12 }, () => network.accept());
-  for (const peer of peers) peer.receive(Buffer.concat([lengthPrefix(2_000_000), Buffer.alloc(100)]));
-
-  expect(peers.filter((peer) => !peer.isPaused)).toHaveLength(1);
-  expect(memory.requests.waitingCount).toBe(11);
-  network.accept().receive(requestFrame(7));
-  expect(requests.map(({ id }) => id)).toEqual([7]);
-
-  // The first client stops sending. The server closes its connection and gives its memory to the next client.
-  await clock.advance(22_000);
-  expect(peers[0]!.isEnded).toBe(true);
-  expect(peers[1]!.isPaused).toBe(false);
-  peers[1]!.receive(Buffer.alloc(2_000_000 - 100));
-  expect(requests).toHaveLength(2);
-  for (const peer of peers) peer.close();
-  for (const { respond } of requests) respond(null);
-  await settlePromises();
-  expect(memory.requests.usedBytes).toBe(0);
-});
-
 test('the memory of a large disposable request is freed after its response', async () => {
   const { network, requests } = await startServer({ isDisposable: () => true });
   const peer = network.accept();
@@ -329,7 +293,7 @@ test('an idle connection is closed after 10 minutes, but a connection with a pen
 test.each([
   { length: -1, says: 'invalid frame size: -1 is negative' },
   { length: 0, says: 'invalid frame size: 0 bytes' },
-  { length: 512 * 1024 + 1, says: 'more than the maximum of 524288' },
+  { length: 100 * 1024 * 1024 + 1, says: 'more than the maximum of 104857600 (socket.request.max.bytes)' },
 ])('a frame of $length bytes closes the connection: $says', async ({ length, says }) => {
   const { network, lines, requests } = await startServer();
   const peer = network.accept();
@@ -343,23 +307,6 @@ test.each([
   expect(lines[0]).toContain(says);
   expect(lines[0]).toContain('closing the connection');
   expect(peer.isEnded).toBe(true);
-});
-
-test('a client can send larger requests after the server has marked its connection as trusted', async () => {
-  const taken: number[] = [];
-  const { network } = await startServer({
-    onRequest: (frame, connection) => {
-      connection.trusted = true;
-      taken.push(frame.length);
-      return null;
-    },
-  });
-  const peer = network.accept();
-  const long = Buffer.alloc(600 * 1024);
-
-  peer.receive(Buffer.concat([requestFrame(1), lengthPrefix(long.length), long]));
-
-  expect(taken).toEqual([12, long.length]);
 });
 
 test("a handler that returns 'close' closes the connection after the previous responses, and later responses are dropped", async () => {

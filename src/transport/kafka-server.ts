@@ -1,5 +1,6 @@
 import { type Address, type Clock, type Connection, type Listener, type Logger, LogLimiter, type Network, type Timer } from '#platform';
 import type { ClientConnection, HttpSocket, ResponseOrPromise } from './client-connection.ts';
+import { timeoutCheckIntervalMs } from './connection-timeouts.ts';
 import { rememberConnection } from './http-connections.ts';
 import { type ConnectionLimits, defaultLimits, type ServerLimits } from './limits.ts';
 import { type ListenerSecurity, plaintextListener } from './listener-security.ts';
@@ -9,8 +10,6 @@ import { ServerConnection, type ServerConnectionOwner } from './server-connectio
 import { SurplusConnections } from './surplus-connections.ts';
 
 const defaultMemoryBytes = 256 * 1024 * 1024;
-
-const timeoutCheckIntervalMs = 1_000;
 
 /** A new connection above a rate limit. It is accepted after the delay. If there is a `refusal`, it is closed instead. */
 export interface ConnectionDelay {

@@ -51,7 +51,7 @@ test('requests in progress count towards the budget until the login, and then no
   const { network, requests, memory } = await startWithLogins();
   const [client, first, second] = [network.accept(), network.accept(), network.accept()];
   client.receive(partOfLargeRequest(512 * KiB));
-  requests[0]!.connection.trusted = true;
+  requests[0]!.connection.hasLoggedIn = true;
 
   first.receive(partOfLargeRequest(512 * KiB));
   second.receive(partOfLargeRequest(512 * KiB));
@@ -68,7 +68,7 @@ test('at max.connections, a client that logs in replaces the oldest silent conne
   const logIn = () => {
     const client = network.accept();
     client.receive(loginFrame());
-    requests.at(-1)!.connection.trusted = true;
+    requests.at(-1)!.connection.hasLoggedIn = true;
     const count = requests.length;
     client.receive(requestFrame(2));
     for (const stranger of silent) if (stranger.isDestroyed) stranger.close();

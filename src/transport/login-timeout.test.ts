@@ -1,28 +1,28 @@
 import { expect, test } from 'vitest';
-import { requestFrame, startServer } from './testing-server.ts';
+import { largeRequestFrame, requestFrame, startServer } from './testing-server.ts';
 
 const listener = { name: 'CLIENTS', protocol: 'SASL_PLAINTEXT' } as const;
 
-test('a client that does not log in within 10 s is disconnected, even if it sends requests', async () => {
+test('a client that does not log in within 30 s is disconnected, even if it sends requests', async () => {
   const { network, clock, lines } = await startServer({ listener, onRequest: () => null });
   const peer = network.accept();
 
-  for (let second = 0; second < 9; second++) {
+  for (let second = 0; second < 29; second++) {
     peer.receive(requestFrame(second));
     await clock.advance(1_000);
   }
-  expect(peer.isEnded).toBe(false);
+  expect(peer.isClosed).toBe(false);
   await clock.advance(1_000);
 
-  expect(peer.isEnded).toBe(true);
-  expect(lines[0]).toContain('did not log in within 10 s');
+  expect(peer.isClosed).toBe(true);
+  expect(lines[0]).toContain('did not complete its login within 30 s');
 });
 
 test('a client that has logged in stays connected', async () => {
   const { network, clock } = await startServer({
     listener,
     onRequest: (_frame, connection) => {
-      connection.trusted = true;
+      connection.hasLoggedIn = true;
       return null;
     },
   });
@@ -31,5 +31,29 @@ test('a client that has logged in stays connected', async () => {
   peer.receive(requestFrame(1));
   await clock.advance(60_000);
 
-  expect(peer.isEnded).toBe(false);
+  expect(peer.isClosed).toBe(false);
+});
+
+test.each([
+  { protocol: 'PLAINTEXT', allowsPlaintext: false },
+  { protocol: 'SASL_SSL', allowsPlaintext: true },
+] as const)('with $protocol and no login, the first request may be late and large', async ({ protocol, allowsPlaintext }) => {
+  const { network, clock, requests, lines } = await startServer({ listener: { name: 'CLIENTS', protocol }, allowsPlaintext });
+  const peer = network.accept();
+
+  await clock.advance(599_000);
+  peer.receive(largeRequestFrame(2_000_000));
+
+  expect([requests.length, lines]).toEqual([1, []]);
+});
+
+test('on a listener with SASL, a silent connection and a large request before the login are closed with a warning', async () => {
+  const { network, clock, lines } = await startServer({ listener });
+  const [silent, large] = [network.accept(), network.accept()];
+
+  large.receive(largeRequestFrame(600_000));
+  await clock.advance(5_000);
+
+  expect([silent.isClosed, large.isClosed]).toEqual([true, true]);
+  expect(lines).toEqual([expect.stringContaining('sasl.server.max.receive.size'), expect.stringContaining('sent nothing for 5 s')]);
 });

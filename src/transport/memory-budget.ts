@@ -16,8 +16,10 @@ const minDecompressionBytes = 80 * 1024 * 1024;
  */
 export class MemoryBudget {
   readonly limitBytes: number;
-  /** Kafka requests: from their first byte until they are handled. */
+  /** Kafka requests, until they are handled. */
   readonly requests: MemoryAccount;
+  /** The received parts of large Kafka requests that have no reservation in `requests` yet. Nobody waits for this memory. */
+  readonly incomplete: MemoryAccount;
   /** The objects that Kafka requests with long lists decode to. A request that waits here already holds memory of `requests`. */
   readonly decoded: MemoryAccount;
   /** Kafka responses, from reading the records until the client has received them. */
@@ -38,6 +40,7 @@ export class MemoryBudget {
   constructor(limitBytes: number, scheduler?: Scheduler) {
     this.limitBytes = limitBytes;
     this.requests = new MemoryAccount(limitBytes / 2, scheduler);
+    this.incomplete = new MemoryAccount(limitBytes / 8);
     this.decoded = new MemoryAccount(limitBytes / 4, scheduler);
     this.responses = new MemoryAccount(limitBytes / 4, scheduler);
     this.unread = new EvictingAccount('unread', limitBytes / 2, evictOldest);
@@ -98,6 +101,11 @@ export class MemoryAccount {
     if (!this.#isGranting && this.waitingCount > 0) void this.#grantWaiting();
   }
 
+  /** What to reserve for a request: at most half of the account. The largest requests then run one at a time, and smaller ones pass. */
+  chargeFor(bytes: number): number {
+    return Math.min(bytes, this.limitBytes / 2);
+  }
+
   /** Reserves memory if there is enough. */
   tryReserve(bytes: number): boolean {
     if (!this.#fits(bytes) || (isLarge(bytes) && this.#waitingLarge.size > 0)) return false;
@@ -114,9 +122,8 @@ export class MemoryAccount {
     const waiting = { bytes, onReserved };
     const queue = isLarge(bytes) ? this.#waitingLarge : this.#waitingSmall;
     queue.add(waiting);
-    return () => {
-      if (!queue.delete(waiting)) this.release(bytes);
-    };
+    // Release even 0 bytes, because the next reservation in the queue may fit.
+    return () => this.release(queue.delete(waiting) ? 0 : bytes);
   }
 
   /**
@@ -125,7 +132,7 @@ export class MemoryAccount {
    */
   #fits(bytes: number): boolean {
     const limit = isLarge(bytes) ? this.limitBytes * 0.75 : this.limitBytes;
-    return this.#usedBytes + Math.min(bytes, this.limitBytes / 2) <= limit;
+    return this.#usedBytes + this.chargeFor(bytes) <= limit;
   }
 
   async #grantWaiting(): Promise<void> {

@@ -57,7 +57,7 @@ test('if a connection is muted several times, the longest time applies', async (
 
 test('a muted connection is not closed by timeouts', async () => {
   const { server, network, clock, requests } = await startServer({
-    limits: { maxIdleMs: 5000, sniffTimeoutMs: 1000, frameTimeoutMs: 1000 },
+    limits: { maxIdleMs: 5000, frameTimeoutMs: 1000 },
   });
   const peer = network.accept();
   peer.receive(requestFrame(1));
@@ -107,7 +107,11 @@ test('closing a muted connection cancels its timer', async () => {
 });
 
 test('a new connection above a rate limit is accepted later', async () => {
-  const { network, clock, requests } = await startServer({ delayOf: () => ({ delayMs: 300 }), limits: { sniffTimeoutMs: 100 } });
+  const { network, clock, requests } = await startServer({
+    delayOf: () => ({ delayMs: 300 }),
+    listener: { name: 'CLIENTS', protocol: 'SASL_PLAINTEXT' },
+    limits: { firstByteTimeoutMs: 100 },
+  });
   const peer = network.accept();
   peer.receive(requestFrame(1));
 

@@ -37,8 +37,7 @@ test('10,000 pipelined requests get their responses in order', async () => {
 test('a frame of 10 MB arrives completely', async () => {
   const seen: number[] = [];
   const server = await startServer({
-    onRequest(frame, connection) {
-      connection.trusted = true;
+    onRequest(frame) {
       seen.push(frame.length, frame.at(-1)!);
       return [responseFrame(frame.readInt32BE(4))];
     },

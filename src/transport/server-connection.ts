@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { type Address, type Clock, type Connection, freeMemory, type Logger, type PeerCertificate, type Timer } from '#platform';
 import type { ClientConnection, HttpSocket, RawResponse, ResponseOrPromise } from './client-connection.ts';
-import { type ConnectionState, ConnectionTimeouts } from './connection-timeouts.ts';
+import { type ConnectionState, ConnectionTimeouts, type SetupStep } from './connection-timeouts.ts';
 import { DecodedMemory } from './decoded-memory.ts';
 import type { EvictingAccountName, MemoryHolder } from './evicting-account.ts';
 import { FrameError, FrameSplitter } from './frame-splitter.ts';
@@ -13,6 +13,7 @@ import { type MemoryBudget, smallRequestBytes } from './memory-budget.ts';
 import { anonymous, brokerIdOf, type Principal } from './principal.ts';
 import { explainRefusedProtocol, httpsRequired, tlsRequired } from './refused-protocol.ts';
 import type { RequestCounts } from './request-counts.ts';
+import { RequestMemory } from './request-memory.ts';
 import { type QueuedResponse, ResponseQueue } from './response-queue.ts';
 import { detectProtocol, type WireProtocol } from './sniff.ts';
 
@@ -66,10 +67,9 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
   readonly #limits: ServerLimits;
   readonly #memory: MemoryBudget;
   readonly #splitter: FrameSplitter;
-  /** When the TLS handshake started; undefined without TLS. */
-  #tlsSince: number | undefined;
+  #hasStartedTls = false;
   #state: ConnectionState = 'sniffing';
-  #trusted = false;
+  #hasLoggedIn = false;
   readonly #responses: ResponseQueue;
   readonly #timeouts: ConnectionTimeouts;
   /** Whether the connection closes after the responses to the requests in progress. If so, further requests are ignored. */
@@ -78,10 +78,7 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
   #paused = false;
   /** Whether the client has too many unread response bytes, so that its next requests must wait. */
   #hasUnreadResponses = false;
-  /** Memory that is reserved for the next request. 0 for small requests. */
-  #reservedBytes = 0;
-  /** Cancels the reservation for the next request. Undefined unless the connection waits for free memory. */
-  #cancelReservation: (() => void) | undefined;
+  readonly #request: RequestMemory;
   /** Response bytes that the client has not received yet, as counted in the memory budget. */
   #unsentBytes = 0;
   /** `#unsentBytes` and the responses that wait for an earlier one, as counted in `MemoryBudget.unread`. */
@@ -113,11 +110,13 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
     this.#limits = owner.limits;
     this.#memory = owner.memory;
     this.#responses = new ResponseQueue(owner.memory.responses);
-    this.#timeouts = new ConnectionTimeouts(owner.limits, owner.memory, now);
+    this.#timeouts = new ConnectionTimeouts(owner.limits, now);
+    this.#request = new RequestMemory(owner.memory, () => this.#process());
     this.#splitter = new FrameSplitter({
-      maxFrameBytes: owner.limits.maxUntrustedFrameBytes,
+      maxFrameBytes: this.#maxFrameBytes(),
       minFrameBytes: minRequestBytes,
-      admit: (frameBytes) => this.#reserveMemory(frameBytes),
+      // Requests before the login have an account of their own.
+      admit: (frameBytes, receivedBytes) => this.#awaitsLogin() || this.#request.admit(frameBytes, receivedBytes),
     });
     connection.onClose((error) => this.#handleClose(error));
     connection.onEnd(() => {
@@ -134,23 +133,35 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
     connection.onData((bytes) => this.#receive(bytes));
   }
 
-  get trusted(): boolean {
-    return this.#trusted;
+  get hasLoggedIn(): boolean {
+    return this.#hasLoggedIn;
   }
 
-  set trusted(trusted: boolean) {
+  set hasLoggedIn(hasLoggedIn: boolean) {
     if (this.#awaitsLogin()) this.#memory.logins.update(this, 0);
-    this.#trusted = trusted;
-    this.#splitter.maxFrameBytes = trusted ? this.#limits.maxFrameBytes : this.#limits.maxUntrustedFrameBytes;
+    this.#hasLoggedIn = hasLoggedIn;
+    this.#splitter.maxFrameBytes = this.#maxFrameBytes();
   }
 
   /** Whether the client has not proven who it is, on a listener that requires a login or a TLS handshake. */
   get isStranger(): boolean {
-    return this.#awaitsLogin() || (this.#state === 'sniffing' && usesTls(this.listener));
+    return this.#pendingSetup() !== undefined;
+  }
+
+  /** The limits for strangers apply only while a step is pending. */
+  #pendingSetup(): SetupStep | undefined {
+    if (this.#hasStartedTls && !this.#connection.hasCompletedTls) return 'TLS handshake';
+    if (this.#hasStartedTls || this.#state !== 'sniffing') return this.#awaitsLogin() ? 'login' : undefined;
+    const acceptsAnyone = usesTls(this.listener) ? this.#owner.allowsPlaintext : !usesSasl(this.listener);
+    return acceptsAnyone ? undefined : 'first byte';
+  }
+
+  #maxFrameBytes(): number {
+    return this.#awaitsLogin() ? this.#limits.maxLoginFrameBytes : this.#limits.maxFrameBytes;
   }
 
   #awaitsLogin(): boolean {
-    return !this.#trusted && usesSasl(this.listener);
+    return !this.#hasLoggedIn && usesSasl(this.listener);
   }
 
   get peerCertificate(): PeerCertificate | undefined {
@@ -221,18 +232,19 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
 
   /** Closes the connection if one of its timeouts has expired. Called once per second. */
   checkTimeouts(now: number): void {
+    this.#request.reconsider();
     const { pendingBytes, pendingFileBytes = 0 } = this.#connection;
     if (this.#unsentBytes > 0) this.#countUnsentBytes(pendingBytes - pendingFileBytes);
     const isReceivingRequest = this.#splitter.hasPartialFrame && !this.#paused && !this.#isAtLimit() && !this.#isEnding;
     const expired = this.#timeouts.check(now, {
       state: this.#state,
-      tlsSince: this.#tlsSince,
+      pendingSetup: this.#pendingSetup(),
       isMuted: this.#unmuteTimer !== undefined,
-      awaitsLogin: this.#awaitsLogin(),
       requestsInProgress: this.#responses.waitingCount,
       unsentBytes: pendingBytes,
+      blocksResponses: this.#unsentBytes > 0 && this.#memory.responses.waitingCount > 0,
       partialRequestBytes: isReceivingRequest ? this.#splitter.bufferedBytes : undefined,
-      hasReservedMemory: this.#reservedBytes > 0,
+      blocksRequests: this.#request.isBlocking,
       blockingMs: this.#decoded?.measureBlocking(now) ?? 0,
     });
     if (expired === undefined) return;
@@ -248,37 +260,15 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
     return (
       this.#hasUnreadResponses ||
       this.#unmuteTimer !== undefined ||
-      this.#cancelReservation !== undefined ||
+      this.#request.isWaiting ||
       this.#decoded?.isWaiting === true ||
       waitingCount >= this.#limits.maxRequestsInProgress ||
       (waitingCount > 0 && (this.#memory.requests.isFull || this.#memory.responses.isScarce))
     );
   }
 
-  /**
-   * Reserves memory for a request before its body is read, so that a request that has been started can always be completed. Small requests
-   * need no reservation, and requests before the login have a budget of their own.
-   * @returns false if the connection must wait
-   */
-  #reserveMemory(frameBytes: number): boolean {
-    if (frameBytes <= smallRequestBytes || this.#reservedBytes > 0 || this.#awaitsLogin()) return true;
-    if (this.#cancelReservation !== undefined) return false;
-    this.#cancelReservation = this.#memory.requests.reserve(frameBytes, () => {
-      if (this.#cancelReservation === undefined) return;
-      this.#cancelReservation = undefined;
-      this.#reservedBytes = frameBytes;
-      this.#process();
-    });
-    if (this.#cancelReservation !== undefined) return false;
-    this.#reservedBytes = frameBytes;
-    return true;
-  }
-
   #releaseReservation(): void {
-    this.#cancelReservation?.();
-    this.#cancelReservation = undefined;
-    this.#memory.requests.release(this.#reservedBytes);
-    this.#reservedBytes = 0;
+    this.#request.release();
     this.#deferredFrame = undefined;
   }
 
@@ -310,15 +300,16 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
     if (bytes.length === 0) return;
     const protocol = detectProtocol(bytes[0]!);
     const { tls, allowsPlaintext } = this.#owner;
-    if (allowsPlaintext && usesTls(this.listener) && this.#tlsSince === undefined && protocol !== 'tls') {
+    if (allowsPlaintext && usesTls(this.listener) && !this.#hasStartedTls && protocol !== 'tls') {
       this.listener = { name: this.listener.name, protocol: 'PLAINTEXT' };
       this.restricted = false;
+      this.#splitter.maxFrameBytes = this.#maxFrameBytes();
     }
-    if (this.#tlsSince === undefined && protocol === 'tls' && tls !== undefined) {
+    if (!this.#hasStartedTls && protocol === 'tls' && tls !== undefined) {
       this.#startTls(tls, bytes);
-    } else if (this.#tlsSince === undefined && usesTls(this.listener)) {
+    } else if (!this.#hasStartedTls && usesTls(this.listener)) {
       this.#refuseProtocol(protocol, bytes[0]!);
-    } else if (this.#tlsSince !== undefined && !this.#identifyByCertificate()) {
+    } else if (this.#hasStartedTls && !this.#identifyByCertificate()) {
       this.destroy();
     } else if (protocol === 'kafka') {
       this.#state = 'kafka';
@@ -331,7 +322,7 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
   }
 
   #refuseProtocol(protocol: WireProtocol, firstByte: number): void {
-    const needsTls = this.#tlsSince === undefined && usesTls(this.listener);
+    const needsTls = !this.#hasStartedTls && usesTls(this.listener);
     const reason = explainRefusedProtocol(protocol, firstByte, { usesTls: needsTls });
     this.#owner.logClientError(protocol, this, `${reason}; closing the connection`);
     if (needsTls) {
@@ -343,7 +334,7 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
   }
 
   #startTls(tls: ListenerTls, bytes: Buffer): void {
-    this.#tlsSince = this.#owner.clock.monotonic();
+    this.#hasStartedTls = true;
     if (!this.#connection.startTls(tls.server, bytes)) this.destroy();
   }
 
@@ -434,14 +425,14 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
     } catch (error) {
       if (!(error instanceof FrameError)) throw error;
       this.#isEnding = true;
-      this.#owner.logClientError('frame', this, `sent an ${error.message}; closing the connection`);
+      const setting = this.#awaitsLogin() ? 'sasl.server.max.receive.size, before the login' : 'socket.request.max.bytes';
+      const limit = error.size > this.#splitter.maxFrameBytes ? ` (${setting})` : '';
+      this.#owner.logClientError('frame', this, `sent an ${error.message}${limit}; closing the connection`);
       return undefined;
     }
   }
 
   #handleFrame(frame: Buffer): void {
-    const reservedBytes = this.#reservedBytes;
-    this.#reservedBytes = 0;
     this.#deferredFrame = undefined;
     this.#timeouts.endRequest();
     const isBeforeLogin = this.#awaitsLogin();
@@ -452,14 +443,14 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
       response = this.#handleRequestError(error);
     }
     if (this.#decoded?.isWaiting || this.#waitsForTurn) {
-      this.#reservedBytes = reservedBytes;
       this.#deferredFrame = frame;
       return;
     }
+    const reservedBytes = this.#request.take();
     const decodedBytes = this.#decoded?.start() ?? 0;
     if (response instanceof Promise) {
       const queued = this.#responses.addRequest();
-      const size = frame.length;
+      const size = reservedBytes || frame.length;
       if (isBeforeLogin) this.#loginRequestBytes += size;
       else if (reservedBytes === 0) this.#memory.requests.add(size);
       const disposable = reservedBytes > 0 && this.#owner.isDisposable(frame) ? frame : undefined;
@@ -472,7 +463,7 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
       response.then(complete, (error) => complete(this.#handleRequestError(error)));
       return;
     }
-    if (reservedBytes > 0) this.#releaseRequest(frame.length, this.#owner.isDisposable(frame) ? frame : undefined);
+    if (reservedBytes > 0) this.#releaseRequest(reservedBytes, this.#owner.isDisposable(frame) ? frame : undefined);
     if (response === 'close') this.#isEnding = true;
     this.#decoded?.markResponded(decodedBytes);
     this.#responses.addResponse(response);
@@ -541,7 +532,7 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
 
   #handleClose(error: Error | undefined): void {
     if (this.#state === 'gone') return;
-    if (error !== undefined && this.#state === 'sniffing' && this.#tlsSince !== undefined)
+    if (error !== undefined && this.#pendingSetup() === 'TLS handshake')
       this.#owner.logClientError('tls', this, `failed the TLS handshake: ${error.message}`);
     else if (error !== undefined) this.#owner.log.debug({ remote: this.remote, err: error }, 'a client connection failed');
     this.#markClosed();

@@ -130,7 +130,6 @@ async function runRequests(seed: number, { isCalm }: { isCalm: boolean }) {
 async function startServer(world: SimulatedWorld, handled: HandledRequest[]): Promise<void> {
   const { clock, log, network, random } = world.node('broker').platform;
   const onRequest = async (frame: Buffer, connection: ClientConnection): Promise<Buffer[]> => {
-    connection.trusted = true;
     const { apiKey, apiVersion, correlationId, bodyOffset } = decodeRequestHeader(frame);
     if (apiKey === apiVersions.key) {
       const apiKeys = [{ apiKey: heartbeat.key, minVersion: 0, maxVersion: 4 }];

@@ -21,6 +21,7 @@ export async function startServer(
     memory?: MemoryBudget;
     limits?: Partial<ServerLimits>;
     listener?: KafkaServerOptions['listener'];
+    allowsPlaintext?: boolean;
     port?: number;
   } = {},
 ) {
@@ -50,5 +51,12 @@ export function requestFrame(id: number): Buffer {
   const frame = Buffer.alloc(16);
   frame.writeInt32BE(12, 0);
   frame.writeInt32BE(id, 8);
+  return frame;
+}
+
+/** Builds a request frame of this size, without the length prefix. */
+export function largeRequestFrame(bytes: number): Buffer {
+  const frame = Buffer.alloc(4 + bytes);
+  frame.writeInt32BE(bytes);
   return frame;
 }

@@ -10,7 +10,7 @@ import type { ClientConnection } from './client-connection.ts';
 import { connectionOf } from './http-connections.ts';
 import { KafkaServer, type KafkaServerOptions } from './kafka-server.ts';
 import type { SecurityProtocol } from './listener-security.ts';
-import { recordingLogger } from './testing.ts';
+import { FakeClock, recordingLogger } from './testing.ts';
 
 const network = new NodeNetwork();
 const clock = new NodeClock();
@@ -57,7 +57,6 @@ async function startServer(settings: Partial<ServerTls> = {}, options: Partial<K
       close() {},
     },
     onRequest(frame, connection) {
-      connection.trusted = true;
       seen.push(connection);
       const length = Buffer.alloc(4);
       length.writeInt32BE(frame.length);
@@ -226,7 +225,7 @@ test('a SASL_SSL listener that allows plaintext restricts only connections with 
 });
 
 test('a client that does not complete its TLS handshake in time is disconnected, even if it keeps sending', async () => {
-  const { port, kafka } = await startServer({}, { limits: { tlsTimeoutMs: 500 } });
+  const { port, kafka } = await startServer({}, { limits: { setupTimeoutMs: 500 } });
   // The start of a TLS record of 16 KiB.
   const socket = net.connect(port, '127.0.0.1', () => socket.write(Buffer.from([0x16, 3, 1, 0x3f, 0xff, 1, 0, 0x3f, 0xfb])));
   socket.on('error', () => {});
@@ -266,4 +265,20 @@ test('closing the server ends connections that are in the middle of a TLS handsh
 
   expect(kafka.connectionCount).toBe(0);
   socket.destroy();
+});
+
+test('after its TLS handshake, a client may wait before its first request, and that request may be large', async () => {
+  const clock = new FakeClock();
+  const { port, lines } = await startServer({}, { clock });
+  const socket = tls.connect({ host: '127.0.0.1', port, ca: authority.cert });
+  cleanups.push(() => socket.destroy());
+  // The server sends the session when it has completed the handshake.
+  await once(socket.resume(), 'session');
+  await new Promise(setImmediate);
+
+  await clock.advance(599_000);
+  socket.write(requestFrame(2_000_000));
+
+  expect(lines).toEqual([]);
+  await expect.poll(() => socket.bytesRead).toBe(2_000_004);
 });

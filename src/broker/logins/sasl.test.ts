@@ -21,7 +21,7 @@ test('a client on a listener with SASL can use the broker after its login', asyn
   const client = connect();
 
   expect((await broker.send(apiVersions, 3, { clientSoftwareName: 'a', clientSoftwareVersion: '1' }, client)).errorCode).toBe('NONE');
-  expect(client.trusted).toBe(false);
+  expect(client.hasLoggedIn).toBe(false);
   expect(await broker.send(saslHandshake, 1, { mechanism: 'PLAIN' }, client)).toEqual({
     errorCode: 'NONE',
     mechanisms: ['SCRAM-SHA-256', 'SCRAM-SHA-512', 'PLAIN'],
@@ -30,7 +30,7 @@ test('a client on a listener with SASL can use the broker after its login', asyn
     errorCode: 'NONE',
   });
 
-  expect(client).toMatchObject({ principal: { type: 'User', name: 'alice' }, trusted: true });
+  expect(client).toMatchObject({ principal: { type: 'User', name: 'alice' }, hasLoggedIn: true });
   expect((await broker.send(metadata, 12, { topics: null }, client)).clusterId).toBe(clusterId);
 });
 

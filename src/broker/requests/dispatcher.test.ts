@@ -52,7 +52,6 @@ describe('Request frames', () => {
 
     expect(broker.dispatcher.dispatch(frame, broker.client)).toBe('close');
     expect(broker.lines).toHaveLength(1);
-    expect(broker.client.trusted).toBe(false);
   });
 
   test.each([
@@ -85,14 +84,6 @@ describe('Request frames', () => {
         expect(result === 'close' || Array.isArray(result)).toBe(true);
       }
     }
-  });
-
-  test('a client can send larger requests after its first valid request, which marks the connection as trusted', async () => {
-    const broker = await TestBroker.start();
-
-    await broker.send(metadata, 12, { topics: [] });
-
-    expect(broker.client.trusted).toBe(true);
   });
 });
 
@@ -252,7 +243,6 @@ describe('Requests that a broker forwards to the controller', () => {
 
     expect(response.topics).toEqual([]);
     expect(broker.forwarded).toEqual([encodeRequestFrame(createTopics, 7, createOrdersRequest, 'test')]);
-    expect(broker.client.trusted).toBe(true);
   });
 
   test.each([

@@ -153,7 +153,6 @@ export class Dispatcher {
     if (route === undefined) return this.#rejectUnsupported(header, connection);
     const request = this.#admit(route.handler, frame, header, connection);
     if (request === undefined) return null;
-    if (!connection.restricted && !connection.trusted) connection.trusted = true;
     (connection.requests ??= new RequestCounts(header.clientId, startedAt)).add(header.apiKey, header.apiVersion, startedAt);
     if (!route.hasLargeResponses) return this.#serveAndRespond(route, request, header, startedAt);
     return this.#largeResponses.run(route.handler.api, request.context.caller, () =>

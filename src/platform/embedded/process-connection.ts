@@ -137,6 +137,10 @@ export class ProcessConnection extends ConnectionEvents implements Connection {
     return this.#inner?.startTls(server, unread) ?? false;
   }
 
+  get hasCompletedTls(): boolean {
+    return this.#inner?.hasCompletedTls === true;
+  }
+
   get peerCertificate(): PeerCertificate | undefined {
     return this.#inner?.peerCertificate;
   }

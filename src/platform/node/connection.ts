@@ -18,6 +18,7 @@ import { clearTimeout, setTimeout } from './tricks/real-timers.ts';
 export class NodeConnection extends ConnectionEvents implements Connection {
   readonly remote: Address;
   readonly lookup: HostLookup | undefined;
+  hasCompletedTls = false;
   peerCertificate: PeerCertificate | undefined;
   /** After {@link startTls}, the TLS socket. */
   #socket: Socket;
@@ -140,6 +141,7 @@ export class NodeConnection extends ConnectionEvents implements Connection {
     const socket = this.#release(unread);
     server.accept(socket, {
       onSecure: (secured, certificate) => {
+        this.hasCompletedTls = true;
         this.peerCertificate = certificate;
         this.#socket = secured;
         this.#listen(secured);

@@ -69,7 +69,7 @@ function connect(host = '10.0.0.1') {
     listener: { name: 'CLIENTS', protocol: 'SASL_PLAINTEXT' as const },
     peerCertificate: undefined,
     principal: anonymous,
-    trusted: false,
+    hasLoggedIn: false,
     restricted: true,
     closed: false,
     sendsFiles: false,
@@ -108,7 +108,7 @@ test('before its login, a client may only send ApiVersions, SaslHandshake and Sa
   expect(logins.intercept(Buffer.from([0, heartbeat.key, 0, 0, 0, 0, 0, 1]), connection)).toBe('close');
 
   await logIn(logins, connection);
-  expect(connection).toMatchObject({ principal: { type: 'User', name: 'alice' }, restricted: false, trusted: true });
+  expect(connection).toMatchObject({ principal: { type: 'User', name: 'alice' }, restricted: false, hasLoggedIn: true });
 });
 
 test('a wrong password gets its error after 100 ms, and then the connection is closed', async () => {
@@ -123,7 +123,7 @@ test('a wrong password gets its error after 100 ms, and then the connection is c
   await clock.advance(1);
 
   expect(error).toMatchObject({ errorName: 'SASL_AUTHENTICATION_FAILED', message: 'Authentication failed: Invalid username or password' });
-  expect(connection).toMatchObject({ principal: anonymous, restricted: true, trusted: false, isEnding: true });
+  expect(connection).toMatchObject({ principal: anonymous, restricted: true, hasLoggedIn: false, isEnding: true });
   expect(audited).toEqual(['alice: Authentication failed: Invalid username or password']);
 });
 

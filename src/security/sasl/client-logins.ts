@@ -224,7 +224,7 @@ export class ClientLogins {
       this.#startLogin(mechanism, connection, { usesRawMessages: false, ofBroker: login });
     } else if (brokerIdOf(connection.principal) !== undefined) {
       connection.restricted = false;
-      connection.trusted = true;
+      connection.hasLoggedIn = true;
       if (usesSasl(connection.listener))
         this.#options.audit.login({ principal: connection.principal, host: connection.remote.host }, 'broker');
     }
@@ -276,7 +276,7 @@ export class ClientLogins {
     const { whyInvalid } = this.#passwordSessions.loginOf(user);
     connection.login = { principal, whyInvalid: () => (clock.monotonic() < now + lifetimeMs ? whyInvalid() : 'The session has expired') };
     connection.principal = broker ?? principal;
-    connection.trusted = true;
+    connection.hasLoggedIn = true;
     connection.restricted = lifetimeMs < Number.POSITIVE_INFINITY;
     this.counts.succeeded += 1;
     if (previous === undefined) audit.login({ principal: principal, host: connection.remote.host }, mechanism);

@@ -48,8 +48,7 @@ test.each([
   { what: 'a length of 0', bytes: int32(0) },
   { what: 'a length of 1', bytes: withLength(hex('00')) },
   { what: 'a length below that of a header', bytes: withLength(hex('0003 0001 0000')) },
-  { what: 'a length above the limit for a new connection', bytes: Buffer.concat([int32(600_000), Buffer.alloc(1000)]) },
-  { what: 'a length of 100 MiB', bytes: Buffer.concat([int32(100 * 1024 * 1024), Buffer.alloc(1000)]) },
+  { what: 'a length above 100 MiB', bytes: Buffer.concat([int32(100 * 1024 * 1024 + 1), Buffer.alloc(1000)]) },
   { what: 'an API key that does not exist', bytes: buildRequest(9999, 0) },
   { what: 'a negative API key', bytes: buildRequest(-3, 0) },
   { what: 'a version that does not exist', bytes: buildRequest(3, 99, int32(0)) },
@@ -182,7 +181,7 @@ test('random frames, malformed requests and incomplete large frames do not incre
     const kind = random.below(4);
     if (kind === 0) {
       // Announce a frame of the maximum length, send only its first bytes, and keep the connection open.
-      connection.send(int32(512 * 1024), random.bytes(8));
+      connection.send(int32(100 * 1024 * 1024), random.bytes(8));
       idle.push(connection);
       continue;
     }

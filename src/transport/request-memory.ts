@@ -1,0 +1,93 @@
+import { type MemoryAccount, type MemoryBudget, smallRequestBytes } from './memory-budget.ts';
+
+/** The start of a request that is always read. Its buffer is no larger than that of a small request. */
+const uncountedBytes = smallRequestBytes / 4;
+
+/**
+ * The memory of the large request that a connection is receiving.
+ *
+ * An incomplete request is charged only for the bytes that have arrived, so announcing a length takes no memory from others. A complete
+ * request reserves its length. It does so earlier if incomplete requests have used up their account, because they could otherwise wait for
+ * each other forever. With a reservation, the rest of a request can always be read.
+ */
+export class RequestMemory {
+  readonly #incomplete: MemoryAccount;
+  readonly #requests: MemoryAccount;
+  readonly #onAdmitted: () => void;
+  #incompleteBytes = 0;
+  #reservedBytes = 0;
+  #waiting: { readonly frameBytes: number; readonly receivedBytes: number; cancel(): void } | undefined;
+
+  /** @param onAdmitted called when a request that had to wait can continue */
+  constructor({ incomplete, requests }: MemoryBudget, onAdmitted: () => void) {
+    this.#incomplete = incomplete;
+    this.#requests = requests;
+    this.#onAdmitted = onAdmitted;
+  }
+
+  get isWaiting(): boolean {
+    return this.#waiting !== undefined;
+  }
+
+  /** Whether other requests wait for the memory that this one holds. */
+  get isBlocking(): boolean {
+    return this.#requests.waitingCount > 0 && (this.#reservedBytes > 0 || (this.#incompleteBytes > 0 && this.#incomplete.isScarce));
+  }
+
+  /** Charges for the received part of a request. Returns false if the connection must stop reading until `onAdmitted`. */
+  admit(frameBytes: number, receivedBytes: number): boolean {
+    if (frameBytes <= smallRequestBytes || receivedBytes <= uncountedBytes || this.#reservedBytes > 0) return true;
+    return !this.isWaiting && (this.#chargeIncomplete(frameBytes, receivedBytes) || this.#reserve(frameBytes, receivedBytes));
+  }
+
+  /** Ends the wait for a reservation if incomplete requests have room again. Stalled clients would otherwise fill the queue for long. */
+  reconsider(): void {
+    if (this.#waiting === undefined || !this.#chargeIncomplete(this.#waiting.frameBytes, this.#waiting.receivedBytes)) return;
+    this.#stopWaiting();
+    this.#onAdmitted();
+  }
+
+  /** Called when the request has started. @returns the reserved bytes, which the caller must release; 0 for a small request */
+  take(): number {
+    const bytes = this.#reservedBytes;
+    this.#reservedBytes = 0;
+    return bytes;
+  }
+
+  /** Called when the request will never start. */
+  release(): void {
+    this.#stopWaiting();
+    this.#requests.release(this.take());
+    this.#setReserved(0);
+  }
+
+  #chargeIncomplete(frameBytes: number, receivedBytes: number): boolean {
+    if (receivedBytes === frameBytes || !this.#incomplete.tryReserve(receivedBytes - this.#incompleteBytes)) return false;
+    this.#incompleteBytes = receivedBytes;
+    return true;
+  }
+
+  #reserve(frameBytes: number, receivedBytes: number): boolean {
+    const bytes = this.#requests.chargeFor(frameBytes);
+    const cancel = this.#requests.reserve(bytes, () => {
+      if (this.#waiting?.cancel !== cancel) return;
+      this.#waiting = undefined;
+      this.#setReserved(bytes);
+      this.#onAdmitted();
+    });
+    if (cancel === undefined) this.#setReserved(bytes);
+    else this.#waiting = { frameBytes, receivedBytes, cancel };
+    return !this.isWaiting;
+  }
+
+  #setReserved(bytes: number): void {
+    this.#reservedBytes = bytes;
+    this.#incomplete.release(this.#incompleteBytes);
+    this.#incompleteBytes = 0;
+  }
+
+  #stopWaiting(): void {
+    this.#waiting?.cancel();
+    this.#waiting = undefined;
+  }
+}
