@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { brokerConfigs, bucketOwnershipConfig, type ConfigDefinition, ignoredConfigs, topicConfigs } from '#metadata';
+import { brokerConfigs, bucketOwnershipConfig, type ConfigDefinition, topicConfigs } from '#metadata';
 import { groupConfigs } from '#metadata/configs/group-configs.ts';
 import { groupLimitConfigs } from '#metadata/configs/group-limits.ts';
 
@@ -30,7 +30,7 @@ const isRead = ({ name }: { name: string }) =>
   limits.has(name) ||
   (name === bucketOwnershipConfig && code.includes('bucketOwnershipConfig')) ||
   code.includes(`'${name}'`) ||
-  (removeGroupType(name) !== name && code.includes(`'${removeGroupType(name)}'`)) ||
+  (removeGroupType(name) !== name && code.includes(`}.${removeGroupType(name)}\``)) ||
   (removeThrottledRole(name) !== name && code.includes(`}${removeThrottledRole(name)}\``));
 
 /** Broker settings that the code reads only as the default of a topic or group setting. */
@@ -50,14 +50,4 @@ test.each([
   );
 
   expect(unread.map(({ name }) => name)).toEqual([]);
-});
-
-test('every broker setting of Apache Kafka 4.4 has an effect, is ignored for a documented reason, or is refused', () => {
-  const kafka = readFileSync(join(import.meta.dirname, 'kafka-settings.txt'), 'utf8')
-    .trim()
-    .split('\n');
-
-  expect(kafka.length).toBeGreaterThan(300);
-  expect(kafka.filter((name) => !brokerConfigs.has(name) && !ignoredConfigs.has(name))).toEqual([]);
-  expect([...ignoredConfigs.keys()].filter((name) => !kafka.includes(name) || brokerConfigs.has(name))).toEqual([]);
 });

@@ -1,6 +1,5 @@
-import { checkBrokerProperties, EffectiveConfigs, emptyImage, isInternalTopic } from '#metadata';
+import { checkBrokerProperties, EffectiveConfigs, emptyImage, isInternalTopic, readConfig } from '#metadata';
 import { ignoreError, type Logger, type Platform } from '#platform';
-import { KafkaError } from '#protocol';
 import { produce } from '#protocol/apis/produce.ts';
 import { metadataLogConfig, metadataTopicName, Raft } from '#raft';
 import type { AuditLog, BrokerCredentials } from '#security';
@@ -69,9 +68,11 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
   for (const warning of checkBrokerProperties(properties)) log.warn({}, warning);
   const tieringSwitch = 'remote.log.storage.system.enable';
   if (options.bucket !== undefined && !properties.has(tieringSwitch)) properties.set(tieringSwitch, 'true');
+  if (options.bucket === undefined && readConfig('broker', properties, tieringSwitch)) {
+    log.warn({}, `using false instead of ${tieringSwitch}=true: tiered storage needs a bucket. Add --bucket=URL`);
+    properties.delete(tieringSwitch);
+  }
   const configs = new EffectiveConfigs({ nodeId: config.nodeId, properties });
-  if (options.bucket === undefined && configs.brokerBoolean(emptyImage, tieringSwitch))
-    throw new KafkaError('INVALID_CONFIG', `${tieringSwitch}=true: tiered storage needs a bucket. Add --bucket=URL`);
   const settings = readStartupSettings(configs, platform.memoryBytes);
   Identity.check(platform.disk, config.directory, config.nodeId);
   const incarnationId = platform.random.uuid();
@@ -198,9 +199,9 @@ function openLogDirectory(
     configFor: (topic) => (topic === metadataTopicName ? metadataLogConfig : configs.logConfig(emptyImage, topic)),
     usesReserve: (topic) => topic === metadataTopicName || isInternalTopic(topic),
     // A disk in memory needs no journal, because nothing on it survives the process.
-    journalFileBytes: platform.disk.isPersistent ? Number(configs.broker(emptyImage, 'log.journal.file.bytes')) : 0,
-    maxJournalAppendBytes: Number(configs.broker(emptyImage, 'log.journal.max.append.bytes')),
-    setAsideBytes: Number(configs.broker(emptyImage, 'log.set.aside.bytes')),
+    journalFileBytes: platform.disk.isPersistent ? configs.broker(emptyImage, 'log.journal.file.bytes') : 0,
+    maxJournalAppendBytes: configs.broker(emptyImage, 'log.journal.max.append.bytes'),
+    setAsideBytes: configs.broker(emptyImage, 'log.set.aside.bytes'),
     ...options,
   });
 }

@@ -395,7 +395,7 @@ export class Broker {
     void this.#membership.whenRunning().then(() => {
       // packaging/load-program.ts then saves the compiled code of this program.
       channel('kafka-lite-cluster.broker-running').publish({ brokers: config.peers.length + 1 });
-      if (rolesOf(config.properties).isController && configs.brokerBoolean(this.#loader.image, 'controller.quorum.auto.join.enable'))
+      if (rolesOf(config.properties).isController && configs.broker(this.#loader.image, 'controller.quorum.auto.join.enable'))
         void joinQuorum(this, { address: this.#parts.endpoints[0]!, clock, log, isStopping: () => this.#stopping !== undefined });
       this.#catchUpGate.open();
       return rolesOf(config.properties).isBroker ? this.replicaManager.removeDeletedTopics() : undefined;
@@ -428,7 +428,7 @@ export class Broker {
   async runMaintenance(): Promise<void> {
     const { configs, logDirectory } = this.#parts;
     await logDirectory.applyRetention();
-    if (configs.brokerBoolean(this.#loader.image, 'log.cleaner.enable'))
+    if (configs.broker(this.#loader.image, 'log.cleaner.enable'))
       await logDirectory.clean(readCleanerSettings(configs, this.#loader.image));
     this.#features.expireNow();
   }

@@ -1,3 +1,4 @@
+import type { ConfigTexts } from '#metadata';
 import type { Address } from '#platform';
 
 /** Startup configuration of one broker. Settings with Kafka's dotted names are in `properties`. */
@@ -26,7 +27,7 @@ export interface BrokerConfig {
   /** The data directory. */
   readonly directory: string;
   /** Static broker configs, as in server.properties. */
-  readonly properties?: ReadonlyMap<string, string>;
+  readonly properties?: ConfigTexts;
 }
 
 /** An additional listener. Clients that use this listener connect to the other brokers through the listeners with the same name. */

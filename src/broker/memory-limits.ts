@@ -39,9 +39,9 @@ export interface MemoryLimits {
  * @param availableBytes memory limit of the container, or memory of the machine
  */
 export function readMemoryLimits(configs: EffectiveConfigs, availableBytes: number | undefined): MemoryLimits {
-  const configuredBytes = configs.brokerNumber(emptyImage, 'memory.max.bytes');
+  const configuredBytes = configs.broker(emptyImage, 'memory.max.bytes');
   const totalBytes = configuredBytes > 0 ? configuredBytes : (availableBytes ?? assumedMemoryBytes);
-  const queuedBytes = configs.brokerNumber(emptyImage, 'queued.max.request.bytes');
+  const queuedBytes = configs.broker(emptyImage, 'queued.max.request.bytes');
   return {
     requestBytes: queuedBytes > 0 ? queuedBytes : Math.max(minRequestBytes, Math.min((totalBytes - idleBytes) / 4, maxRequestBytes)),
     storage: {

@@ -1,4 +1,4 @@
-import { splitList } from '#notation';
+import { readConfig } from '#metadata';
 
 /** The roles of a node (`process.roles`). A node has at least one of them. */
 export interface Roles {
@@ -10,7 +10,7 @@ export interface Roles {
 
 /** Reads `process.roles`. Without the setting, a node has both roles. */
 export function rolesOf(properties: ReadonlyMap<string, string> | undefined): Roles {
-  const roles = splitList(properties?.get('process.roles'));
+  const roles = readConfig('broker', properties, 'process.roles');
   const has = (role: string) => roles.length === 0 || roles.includes(role);
   return { isBroker: has('broker'), isController: has('controller') };
 }

@@ -1,5 +1,5 @@
 import type { InitOptions, Schemas, Topics } from '#init';
-import { brokerConfigs, findSimilarNames } from '#metadata';
+import { findMisspelledBrokerConfig, isKnownBrokerConfig } from '#metadata';
 import { parseSetting } from '#notation';
 import { explainInvalidHost, type Logger } from '#platform';
 import {
@@ -78,8 +78,8 @@ const settingValue = rule('a string, a number or a boolean', (value) => ['string
 /** Rejects unknown broker settings, so that a misspelled name fails the test. A broker would ignore the unknown setting, as in Kafka. */
 const setting: Rule = (value, path) => {
   const name = path.slice('config.'.length);
-  if (!brokerConfigs.has(name)) {
-    const similar = findSimilarNames(name, [...brokerConfigs.keys()]);
+  if (!isKnownBrokerConfig(name)) {
+    const similar = findMisspelledBrokerConfig(name);
     const fix = similar.length === 0 ? "Use the names of Kafka's server.properties" : `Did you mean ${similar.join(' or ')}?`;
     throw new OptionError(path, value, 'unknown broker setting', fix);
   }

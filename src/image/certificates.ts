@@ -8,12 +8,12 @@ export const bitnamiDirectories = ['/opt/bitnami/kafka/config', '/bitnami/kafka/
 export function fillCertificates(setUp: SetUp): void {
   const listeners = [...setUp.protocols()].filter(([, protocol]) => protocol.endsWith('SSL')).map(([name]) => name);
   if (listeners.length === 0) return;
-  for (const store of ['keystore', 'truststore']) {
+  for (const store of ['keystore', 'truststore'] as const) {
     const variable = `KAFKA_SSL_${store.toUpperCase()}_FILENAME`;
     const file = setUp.variable(variable);
     setUp.fill(`ssl.${store}.location`, file && `${secretsDirectory}/${file}`, variable);
   }
-  for (const secret of ['keystore', 'truststore', 'key']) {
+  for (const secret of ['keystore', 'truststore', 'key'] as const) {
     const variable = `KAFKA_SSL_${secret.toUpperCase()}_CREDENTIALS`;
     const file = setUp.variable(variable);
     if (file === undefined || setUp.own.has(`ssl.${secret}.password`)) continue;
@@ -41,7 +41,8 @@ function fillBitnamiCertificates(setUp: SetUp): void {
   const trustStore = setUp.variable('KAFKA_TLS_TRUSTSTORE_FILE') ?? find(`kafka.truststore.${isPem ? 'pem' : 'jks'}`);
   setUp.fill('ssl.truststore.location', trustStore, 'KAFKA_TLS_TRUSTSTORE_FILE');
   const password = setUp.secret('KAFKA_CERTIFICATE_PASSWORD');
-  for (const secret of ['keystore', 'truststore', 'key']) setUp.fill(`ssl.${secret}.password`, password, 'KAFKA_CERTIFICATE_PASSWORD');
+  for (const secret of ['keystore', 'truststore', 'key'] as const)
+    setUp.fill(`ssl.${secret}.password`, password, 'KAFKA_CERTIFICATE_PASSWORD');
   // Unlike Kafka, Bitnami's image requires certificates of clients by default.
   setUp.fill('ssl.client.auth', setUp.variable('KAFKA_TLS_CLIENT_AUTH') ?? 'required', 'KAFKA_TLS_CLIENT_AUTH');
 }

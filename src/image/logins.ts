@@ -75,7 +75,7 @@ export function readClientLogin(environment: NodeJS.ProcessEnv, disk: Disk): [na
 function saslListeners(setUp: SetUp): SaslListener[] {
   const names = [...setUp.protocols()].filter(([, protocol]) => protocol.startsWith('SASL_')).map(([name]) => name);
   return names.map((name) => {
-    const prefix = `listener.name.${name.toLowerCase()}.`;
+    const prefix = `listener.name.${name.toLowerCase()}.` as const;
     const enabled = setUp.get(`${prefix}sasl.enabled.mechanisms`) ?? setUp.get('sasl.enabled.mechanisms');
     const settingName = (mechanism: string, setting: string) => `${prefix}${mechanism.toLowerCase()}.${setting}`;
     return {

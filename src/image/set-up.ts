@@ -1,3 +1,4 @@
+import type { CheckedName, ConfigTexts } from '#metadata';
 import { decodeText, splitList } from '#notation';
 import { type Disk, DiskError, type Environment, InvalidInputError, type UserError } from '#platform';
 
@@ -57,12 +58,12 @@ export class SetUp {
   }
 
   /** The value of a setting; undefined if it is missing or empty. */
-  get(name: string): string | undefined {
+  get<Name extends string>(name: CheckedName<Name> | 'zookeeper.connect'): string | undefined {
     return (this.#own.settings.get(name) ?? this.filled.get(name)?.value)?.trim() || undefined;
   }
 
   /** The user's own settings. */
-  get own(): ReadonlyMap<string, string> {
+  get own(): ConfigTexts {
     return this.#own.settings;
   }
 

@@ -1,5 +1,5 @@
 import { brokerConfigs, checkConfig, listenerConfigDefinition } from '#metadata';
-import { decodeText, parseProperties, parsePropertyValue } from '#notation';
+import { decodeText, parseProperties, parsePropertyValue, splitList } from '#notation';
 import type { Disk, Environment, UserError } from '#platform';
 import { KafkaError } from '#protocol';
 import { beforeBitnamiCopy, bitnamiDirectories, fillCertificates } from './certificates.ts';
@@ -63,7 +63,8 @@ export function readContainerSettings(start: BrokerStart, disk: Disk): Container
     hasChosenListeners = fillListeners(setUp) || /^(yes|true|1)$/i.test(setUp.variable('ALLOW_PLAINTEXT_LISTENER') ?? '');
     warnAboutLocalAddress(setUp);
     fillDataDirectory(setUp);
-    if (!start.isInMemory) refuseDataOfKafka(setUp, start.directory ?? setUp.get('log.dirs') ?? setUp.get('log.dir')!);
+    const directories = start.directory === undefined ? splitList(setUp.get('log.dirs') ?? setUp.get('log.dir')) : [start.directory];
+    if (!start.isInMemory) for (const directory of directories) refuseDataOfKafka(setUp, directory);
     if (disk.stat(bitnamiScripts) !== undefined) setUp.notes.push(`the scripts in ${bitnamiScripts} are not run. Use KAFKA_LITE_INIT.`);
   }
   fillCertificates(setUp);

@@ -1,3 +1,4 @@
+import type { ConfigTexts } from '#metadata';
 import type { GivenJson } from '#notation';
 import type { AclOperation, RecordInput, RequestInput } from '#protocol';
 import type { createTopics } from '#protocol/apis/create-topics.ts';
@@ -114,7 +115,7 @@ export interface DescribedTopic {
   readonly name: string;
   readonly partitions: number | undefined;
   readonly replicationFactor: number | undefined;
-  readonly configs: ReadonlyMap<string, string>;
+  readonly configs: ConfigTexts;
   readonly records: readonly DescribedRecord[];
   readonly place: Place;
 }

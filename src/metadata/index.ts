@@ -7,6 +7,7 @@ export {
   configSourceCodes,
   type DescribedConfig,
   EffectiveConfigs,
+  type ListenerConfigs,
 } from './configs/effective-configs.ts';
 export {
   clusterConfigRecords,
@@ -19,6 +20,7 @@ export {
 } from './configs/goals.ts';
 export { ignoredConfigs } from './configs/kafka-only-configs.ts';
 export { isMissingInKafka } from './configs/missing-in-kafka.ts';
+export { type CheckedName, type ConfigName, type ConfigTexts, readConfig } from './configs/read.ts';
 export { isManagedByRegistry, managedByRegistry } from './configs/registry-topic.ts';
 export { schemaConfigs } from './configs/schema-configs.ts';
 export { type PartValidation, readSchemaValidation, type SchemaValidation } from './configs/schema-validation.ts';
@@ -31,6 +33,7 @@ export {
   checkTopicConfigs,
   findConfigDefinition,
   findMisspelledBrokerConfig,
+  isKnownBrokerConfig,
   listenerConfigDefinition,
 } from './configs/validate.ts';
 export { originalReplicas } from './controller/alter-partition-reassignments.ts';

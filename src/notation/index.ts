@@ -41,5 +41,5 @@ export {
   type SchemaName,
   type ValueFormat,
 } from './record-json.ts';
-export { explainSetting, formatSetting, parseSetting, settingExamples } from './settings.ts';
+export { explainSetting, formatSetting, parseBoolean, parseSetting, settingExamples } from './settings.ts';
 export { datetimeExamples, parseDatetime, parseTime } from './time.ts';

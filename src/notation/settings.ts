@@ -101,3 +101,9 @@ export function settingExamples(name: string): string | undefined {
   const unit = unitOf(name);
   return unit && `For example ${unit.examples} or a number of ${unit.plural}.`;
 }
+
+/** Parses `true` or `false` in any case, as Kafka does. Returns undefined for other text. */
+export function parseBoolean(text: string | null | undefined): boolean | undefined {
+  const word = text?.trim().toLowerCase();
+  return word === 'true' || word === 'false' ? word === 'true' : undefined;
+}

@@ -1,3 +1,4 @@
+import type { ListenerConfigs } from '#metadata';
 import { KafkaError } from '#protocol';
 import type { SaslClient } from '#transport';
 import { type ClientSettingsOptions, readLogin } from './clients/client-settings.ts';
@@ -24,17 +25,16 @@ export interface BrokerLogin {
 export interface BrokerLoginOptions extends Omit<ClientSettingsOptions, 'settings'> {
   readonly listener: string;
   readonly mechanismSetting: 'sasl.mechanism.inter.broker.protocol' | 'sasl.mechanism.controller.protocol';
-  /** Returns the value of a setting for this listener; undefined if the setting has no value and no default. */
-  setting(name: string): string | undefined;
+  readonly configs: ListenerConfigs;
 }
 
 /**
  * Reads the login of this broker for a listener with SASL, from the same settings as Apache Kafka.
  * @throws KafkaError INVALID_CONFIG if the settings contain no usable login. The message names the settings to add.
  */
-export function readBrokerLogin({ listener, mechanismSetting, setting, ...platform }: BrokerLoginOptions): BrokerLogin {
-  const { mechanisms } = readSaslSettings(listener, setting);
-  const mechanism = mechanisms.find((name) => name === setting(mechanismSetting)?.trim());
+export function readBrokerLogin({ listener, mechanismSetting, configs, ...platform }: BrokerLoginOptions): BrokerLogin {
+  const { mechanisms } = readSaslSettings(listener, configs);
+  const mechanism = mechanisms.find((name) => name === configs.get(mechanismSetting));
   const prefix = `listener.name.${listener.toLowerCase()}.${mechanism?.toLowerCase() ?? 'MECHANISM'}.`;
   const missingLogin = (problem: string) =>
     new KafkaError(
@@ -47,7 +47,7 @@ export function readBrokerLogin({ listener, mechanismSetting, setting, ...platfo
     );
   const settings = new Map<string, string>([['sasl.mechanism', mechanism]]);
   for (const name of loginSettings) {
-    const value = setting(`${mechanism.toLowerCase()}.${name}`) ?? setting(name);
+    const value = configs.text(name, mechanism);
     if (value !== undefined) settings.set(name, value);
   }
   try {

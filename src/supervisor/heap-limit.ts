@@ -1,4 +1,5 @@
 import { getHeapStatistics } from 'node:v8';
+import type { ConfigTexts } from '#metadata';
 import { ownCommand } from './own-command.ts';
 
 /** Share of memory.max.bytes for V8's heap. Buffers with requests and records are outside the heap. */
@@ -13,7 +14,7 @@ const maxSemiSpaceMegabytes = 8;
  * on a machine with a lot of memory. V8 reads the options only when the process starts.
  * @returns undefined if the user has already set NODE_OPTIONS with a limit
  */
-export function heapLimitEnvironment(properties: ReadonlyMap<string, string>): { NODE_OPTIONS: string } | undefined {
+export function heapLimitEnvironment(properties: ConfigTexts): { NODE_OPTIONS: string } | undefined {
   const { NODE_OPTIONS: options = '' } = process.env;
   if (/--max-(old|semi)-space-size/.test(options)) return undefined;
   const memoryBytes = Number(properties.get('memory.max.bytes') ?? -1);
@@ -27,7 +28,7 @@ export function heapLimitEnvironment(properties: ReadonlyMap<string, string>): {
  * Restarts this command with a V8 heap limit, if the current limit is higher than memory.max.bytes. The process id stays the same. Windows
  * cannot replace a process, so users must set NODE_OPTIONS there.
  */
-export function restartWithHeapLimit(properties: ReadonlyMap<string, string>): void {
+export function restartWithHeapLimit(properties: ConfigTexts): void {
   if (!(Number(properties.get('memory.max.bytes')) > 0)) return;
   const environment = heapLimitEnvironment(properties);
   if (environment === undefined || process.platform === 'win32' || process.execve === undefined) return;

@@ -63,7 +63,7 @@ export function createActivity(
 ): Activity {
   const { clock } = platform;
   const { telemetry } = sources;
-  const memoryLimitBytes = configs.brokerNumber(emptyImage, 'memory.max.bytes') || platform.memoryBytes;
+  const memoryLimitBytes = configs.broker(emptyImage, 'memory.max.bytes') || platform.memoryBytes;
   const history = new BrokerHistory(clock, () => readBrokerCounters(telemetry));
   const reports = new BrokerActivity({ ...sources, clock, servers, memoryLimitBytes, problems, history });
   const readReport = createReportReader({ cluster, activity: reports, client });

@@ -1,6 +1,6 @@
 import type { UploaderStatus } from '#bucket';
 import type { Cluster } from '#client';
-import type { ClusterWarning, EffectiveConfigs, MetadataImage } from '#metadata';
+import type { ClusterWarning, ConfigName, EffectiveConfigs, MetadataImage } from '#metadata';
 import { formatBytes, formatDuration } from '#notation';
 import { background, type Clock, ignoreError, type Logger, type Timer } from '#platform';
 import type { ResponseInput } from '#protocol';
@@ -190,8 +190,8 @@ export class BackupMonitor {
     return { oldestPointMs, latestPointMs, currentAsOfMs: clock.now() - ageMs, storedBytes, damage, damageCount };
   }
 
-  #setting(name: string): number {
-    return this.#options.configs.brokerNumber(this.#options.image(), name);
+  #setting(name: Extract<ConfigName, `bucket.${string}.ms`>): number {
+    return this.#options.configs.broker(this.#options.image(), name);
   }
 }
 

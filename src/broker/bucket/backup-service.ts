@@ -114,7 +114,7 @@ export class BackupService {
       proof,
       controllerEpoch: () => options.raft.leader.leaderEpoch,
       retentionNow: () => options.logDirectory.retentionClock.now(),
-      idleIntervalMs: () => options.configs.brokerNumber(options.image(), 'bucket.idle.interval.ms'),
+      idleIntervalMs: () => options.configs.broker(options.image(), 'bucket.idle.interval.ms'),
       writeState: () => this.#lastUpload?.writeState ?? writeStates.open,
     });
     this.tieredStorage = createTieredStorage(this.bucket, {
@@ -132,7 +132,7 @@ export class BackupService {
 
   /** How long {@link close} may wait for the bucket. */
   get shutdownTimeoutMs(): number {
-    return this.bucket === undefined ? 0 : this.#options.configs.brokerNumber(this.#options.image(), 'bucket.shutdown.timeout.ms');
+    return this.bucket === undefined ? 0 : this.#options.configs.broker(this.#options.image(), 'bucket.shutdown.timeout.ms');
   }
 
   /** Why this cluster accepts no records; undefined unless another one has taken over its prefix. */
@@ -249,13 +249,13 @@ function describeDisplacement(successor: string): string {
 
 /** @param isSecure whether the clients of this broker need TLS, a login or ACLs */
 function readUploaderSettings(configs: EffectiveConfigs, image: MetadataImage, isSecure: boolean): UploaderSettings {
-  const intervalMs = configs.brokerNumber(image, 'bucket.upload.interval.ms');
+  const intervalMs = configs.broker(image, 'bucket.upload.interval.ms');
   return {
     intervalMs,
     // Only an upload writes an entry. A successor must not take the time between two for silence.
-    idleIntervalMs: Math.max(intervalMs, configs.brokerNumber(image, 'bucket.idle.interval.ms')),
-    retentionMs: configs.brokerNumber(image, 'bucket.retention.ms'),
-    takeOver: configs.broker(image, 'bucket.take.over') ?? '',
+    idleIntervalMs: Math.max(intervalMs, configs.broker(image, 'bucket.idle.interval.ms')),
+    retentionMs: configs.broker(image, 'bucket.retention.ms'),
+    takeOver: configs.broker(image, 'bucket.take.over'),
     topicDefaults: retentionConfigs.flatMap((name) => {
       // What was set for one of several brokers, for example to free its disk, says nothing about the others.
       const fallbacks = configs.configFallbacks(image, topicConfigs.get(name)!);
@@ -263,6 +263,6 @@ function readUploaderSettings(configs: EffectiveConfigs, image: MetadataImage, i
       return source === 'default' ? [] : [{ name, value: value! }];
     }),
     isSecure,
-    offsetsRetentionMinutes: configs.brokerNumber(image, 'offsets.retention.minutes'),
+    offsetsRetentionMinutes: configs.broker(image, 'offsets.retention.minutes'),
   };
 }

@@ -57,7 +57,7 @@ export class TieredStarts {
     const { clock, log, configs, controller, retentionNow } = this.#options;
     const { image } = round.cut;
     const isDue = clock.monotonic() >= this.#retentionDueAt;
-    if (isDue) this.#retentionDueAt = clock.monotonic() + configs.brokerNumber(image, 'remote.log.manager.task.interval.ms');
+    if (isDue) this.#retentionDueAt = clock.monotonic() + configs.broker(image, 'remote.log.manager.task.interval.ms');
     const rules = { configOf: (topic: string) => configs.logConfig(image, topic), nowMs: isDue ? retentionNow() : undefined };
     const planned = await clock.scheduler.run(planTieredStarts(round, rules));
     if (planned.length === 0) return;

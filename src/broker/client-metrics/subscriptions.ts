@@ -1,4 +1,4 @@
-import { type ClientSelector, type MetadataImage, parseClientSelector } from '#metadata';
+import { type ClientSelector, type MetadataImage, parseClientSelector, readConfig } from '#metadata';
 import { crc32c } from '#protocol';
 import type { Caller } from '../requests/caller.ts';
 
@@ -62,15 +62,14 @@ export class Subscriptions {
 }
 
 function parseSubscription(configs: ReadonlyMap<string, string>): Subscription | undefined {
-  const listOf = (name: string) =>
-    (configs.get(name) ?? '')
-      .split(',')
-      .map((part) => part.trim())
-      .filter((part) => part !== '');
-  const selectors = listOf('match').map(parseClientSelector);
+  const selectors = readConfig('client-metrics', configs, 'match').map(parseClientSelector);
   // Apache Kafka accepts regular expressions that this broker does not support, such as those with a lookahead.
   if (!selectors.every((selector) => selector !== undefined)) return undefined;
-  return { intervalMs: Number(configs.get('interval.ms') ?? maxIntervalMs), metrics: listOf('metrics'), selectors };
+  return {
+    intervalMs: readConfig('client-metrics', configs, 'interval.ms'),
+    metrics: readConfig('client-metrics', configs, 'metrics'),
+    selectors,
+  };
 }
 
 /** The attributes of a client that a subscription can select, by their names in the config `match`. */

@@ -1,12 +1,14 @@
+type ConfigPrefix = 'offsets.topic' | 'transaction.state.log' | 'share.coordinator.state.topic';
+
 /**
  * An internal topic that stores the state of a coordinator. `partitions`, `replicationFactor` and `segmentBytes` are names of broker
  * configs, such as `offsets.topic.num.partitions`.
  */
 export interface InternalTopic {
   readonly name: string;
-  readonly partitions: string;
-  readonly replicationFactor: string;
-  readonly segmentBytes: string;
+  readonly partitions: `${ConfigPrefix}.num.partitions`;
+  readonly replicationFactor: `${ConfigPrefix}.replication.factor`;
+  readonly segmentBytes: `${ConfigPrefix}.segment.bytes`;
   /** Topic configs whose values do not depend on broker configs. */
   readonly configs: Readonly<Record<string, string>>;
 }

@@ -84,7 +84,7 @@ async function fetchRecords(request: FetchRequest, context: Context, dependencie
   if (typeof plan === 'string') return { throttleTimeMs: 0, errorCode: plan, sessionId: 0, responses: [] };
   const reader = fetchSenderOf(request);
   const allowedBytes = quotasFor(reader, context, dependencies)?.maxFetchBytes(context.caller) ?? Number.POSITIVE_INFINITY;
-  const maxBytes = Math.min(request.maxBytes, dependencies.configs.staticBrokerNumber('fetch.max.bytes'), allowedBytes);
+  const maxBytes = Math.min(request.maxBytes, dependencies.configs.staticBroker('fetch.max.bytes'), allowedBytes);
   const reading = new PendingFetch(reader, { maxBytes, minBytes: Math.min(request.minBytes, maxBytes) }, context, dependencies);
   try {
     return await readUntilDue(request, plan, reader, reading, context, dependencies);
@@ -115,7 +115,7 @@ async function readUntilDue(
     const now = clock.monotonic();
     if (urgency === 'soon') deadline = Math.min(deadline, now + maxHighWatermarkDelayMs);
     // This replaces fetch.max.wait.ms, because a client with a short one would ask again and again.
-    const bucketWaitMs = reading.awaitsBucket ? dependencies.configs.brokerNumber(image(), 'remote.fetch.max.wait.ms') : undefined;
+    const bucketWaitMs = reading.awaitsBucket ? dependencies.configs.broker(image(), 'remote.fetch.max.wait.ms') : undefined;
     const dueAt = bucketWaitMs === undefined ? deadline : startedAt + bucketWaitMs;
     const isOver = dueAt <= now || plan.isSuperseded || plan.targets.size === 0 || caller.connection?.closed;
     if (urgency === 'now' || reading.hasEnough || isOver || reading.memory.isContended || !caller.hasValidLogin) {

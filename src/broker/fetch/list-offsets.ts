@@ -89,7 +89,7 @@ async function find(
     partition.checkLeader(requested.currentLeaderEpoch);
   }
   const search = offsetFor(requested.timestamp, partition, isolationLevel === 1);
-  const bucketTimeoutMs = () => (timeoutMs > 0 ? timeoutMs : configs.brokerNumber(image(), 'remote.list.offsets.request.timeout.ms'));
+  const bucketTimeoutMs = () => (timeoutMs > 0 ? timeoutMs : configs.broker(image(), 'remote.list.offsets.request.timeout.ms'));
   const found = await (partition.tier?.isTiered ? resultWithin(clock, bucketTimeoutMs(), search) : search);
   if (found === undefined) throw new KafkaError('REQUEST_TIMED_OUT', `the search in the tiered records of ${partition.name} has timed out`);
   return {

@@ -196,7 +196,7 @@ export class VoterKeeper {
     }));
     const staying = image.brokers.all().filter(({ id }) => !retiring.includes(id)).length;
     const isShrinking = drained.length > 0 && staying < 3;
-    return { members, leaderId: nodeId, target: configs.brokerNumber(image, targetConfig), isShrinking };
+    return { members, leaderId: nodeId, target: configs.broker(image, targetConfig), isShrinking };
   }
 
   #add(voterId: number) {

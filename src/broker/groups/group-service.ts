@@ -46,7 +46,7 @@ export class GroupService {
       clock,
       logger,
       codec: groupRecordCodec,
-      commitTimeoutMs: configs.brokerNumber(image(), 'offsets.commit.timeout.ms'),
+      commitTimeoutMs: configs.broker(image(), 'offsets.commit.timeout.ms'),
       memory,
       createCore: () =>
         new GroupCoordinator({
@@ -93,23 +93,22 @@ export class GroupService {
   }
 
   #groupConfigOf(type: 'consumer' | 'share' | 'streams', groupId: string): ModernGroupConfig {
-    const image = this.#options.image();
-    const number = (name: string) => this.#options.configs.groupNumber(image, groupId, `${type}.${name}`);
+    const read = this.#options.configs.ofGroup(this.#options.image(), groupId);
     return {
-      sessionTimeoutMs: number('session.timeout.ms'),
-      heartbeatIntervalMs: number('heartbeat.interval.ms'),
-      assignmentIntervalMs: number('assignment.interval.ms'),
+      sessionTimeoutMs: read(`${type}.session.timeout.ms`),
+      heartbeatIntervalMs: read(`${type}.heartbeat.interval.ms`),
+      assignmentIntervalMs: read(`${type}.assignment.interval.ms`),
     };
   }
 
   #streamsGroupConfigOf(groupId: string): StreamsGroupConfig {
-    const number = (name: string) => this.#options.configs.groupNumber(this.#options.image(), groupId, name);
+    const read = this.#options.configs.ofGroup(this.#options.image(), groupId);
     return {
       ...this.#groupConfigOf('streams', groupId),
-      initialRebalanceDelayMs: number('streams.initial.rebalance.delay.ms'),
-      standbyReplicas: number('streams.num.standby.replicas'),
-      taskOffsetIntervalMs: number('streams.task.offset.interval.ms'),
-      acceptableRecoveryLag: BigInt(number('streams.acceptable.recovery.lag')),
+      initialRebalanceDelayMs: read('streams.initial.rebalance.delay.ms'),
+      standbyReplicas: read('streams.num.standby.replicas'),
+      taskOffsetIntervalMs: read('streams.task.offset.interval.ms'),
+      acceptableRecoveryLag: BigInt(read('streams.acceptable.recovery.lag')),
     };
   }
 
@@ -121,19 +120,19 @@ export class GroupService {
 }
 
 function groupCoordinatorConfig(configs: EffectiveConfigs, image: MetadataImage): GroupConfig {
-  const number = (name: string) => configs.brokerNumber(image, name);
-  const policy = configs.broker(image, 'group.consumer.migration.policy');
+  const read = configs.ofBroker(image);
+  const policy = read('group.consumer.migration.policy');
   return {
-    minSessionTimeoutMs: number('group.min.session.timeout.ms'),
-    maxSessionTimeoutMs: number('group.max.session.timeout.ms'),
-    initialRebalanceDelayMs: number('group.initial.rebalance.delay.ms'),
-    maxSize: number('group.max.size'),
-    maxMetadataBytes: number('offset.metadata.max.bytes'),
-    offsetsRetentionMs: number('offsets.retention.minutes') * 60_000,
-    retentionCheckMs: number('offsets.retention.check.interval.ms'),
-    consumerMaxSize: number('group.consumer.max.size'),
-    shareMaxSize: number('group.share.max.size'),
-    streamsMaxSize: number('group.streams.max.size'),
+    minSessionTimeoutMs: read('group.min.session.timeout.ms'),
+    maxSessionTimeoutMs: read('group.max.session.timeout.ms'),
+    initialRebalanceDelayMs: read('group.initial.rebalance.delay.ms'),
+    maxSize: read('group.max.size'),
+    maxMetadataBytes: read('offset.metadata.max.bytes'),
+    offsetsRetentionMs: read('offsets.retention.minutes') * 60_000,
+    retentionCheckMs: read('offsets.retention.check.interval.ms'),
+    consumerMaxSize: read('group.consumer.max.size'),
+    shareMaxSize: read('group.share.max.size'),
+    streamsMaxSize: read('group.streams.max.size'),
     canConvertToConsumerGroup: policy === 'bidirectional' || policy === 'upgrade',
     canConvertToClassicGroup: policy === 'bidirectional' || policy === 'downgrade',
   };

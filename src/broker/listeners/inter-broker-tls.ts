@@ -78,12 +78,12 @@ export async function loadInterBrokerTls(
 ): Promise<TlsChoices> {
   const load = async (listener: string) =>
     usesTls(listenerSecurityOf(listener, config.properties))
-      ? InterBrokerTls.load({ read: (name) => configs.listener(emptyImage, listener, name), disk: settingsDisk, log })
+      ? InterBrokerTls.load({ read: configs.ofListener(listener).text, disk: settingsDisk, log })
       : undefined;
   const [interBroker, ...controllers] = await Promise.all(brokerListenerNames(config).map(load));
   for (const tls of [interBroker, ...controllers]) certificates?.onChange(() => tls?.reload());
   // While a cluster changes to TLS, some brokers do not use it yet.
-  const fallbacks = configs.broker(emptyImage, 'security.allow.plaintext') === 'true' ? [undefined] : [];
+  const fallbacks = configs.broker(emptyImage, 'security.allow.plaintext') ? [undefined] : [];
   return (to) => {
     const isTarget = ({ host, port }: Address) => host === to.host && port === to.port;
     // After a renewal, the listener has the old certificate for a few seconds.

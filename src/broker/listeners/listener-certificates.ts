@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { type EffectiveConfigs, emptyImage } from '#metadata';
+import { type EffectiveConfigs, emptyImage, type ListenerConfigs } from '#metadata';
 import { type ClientAuth, type Clock, type Disk, type Logger, type ServerTls, type Timer, TlsServer } from '#platform';
 import { KafkaError } from '#protocol';
 import {
@@ -106,15 +106,15 @@ export class ListenerCertificates implements ListenerTls {
 
 /** Whether client certificates identify users on a listener (`ssl.client.auth`). */
 export function identifiesClients(configs: EffectiveConfigs, listenerName: string): boolean {
-  return configs.listener(emptyImage, listenerName, 'ssl.client.auth')?.trim() !== 'none';
+  return configs.ofListener(listenerName).get('ssl.client.auth') !== 'none';
 }
 
 function readSettings(options: ListenerCertificatesOptions): Promise<ServerTls | undefined> {
   return readServerTls(settingReader(options), clientAuthOf(options), options);
 }
 
-function settingReader({ configs, listener }: ListenerCertificatesOptions): (name: string) => string | null {
-  return (name) => configs.listener(emptyImage, listener.name, name);
+function settingReader({ configs, listener }: ListenerCertificatesOptions): ListenerConfigs['text'] {
+  return configs.ofListener(listener.name).text;
 }
 
 /**
@@ -122,9 +122,9 @@ function settingReader({ configs, listener }: ListenerCertificatesOptions): (nam
  * because brokers authenticate to each other with them.
  */
 function clientAuthOf({ configs, listener }: ListenerCertificatesOptions): ClientAuth {
-  const own = configs.broker(emptyImage, `listener.name.${listener.name.toLowerCase()}.ssl.client.auth`);
-  if (own !== null) return own.trim() as ClientAuth;
-  const general = configs.broker(emptyImage, 'ssl.client.auth')!.trim() as ClientAuth;
+  const own = configs.ofListener(listener.name).own('ssl.client.auth');
+  if (own !== undefined) return own;
+  const general = configs.broker(emptyImage, 'ssl.client.auth');
   return listener.protocol === 'SSL' && general !== 'none' ? general : 'optional';
 }
 

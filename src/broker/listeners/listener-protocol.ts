@@ -1,3 +1,4 @@
+import type { ConfigTexts } from '#metadata';
 import { KafkaError } from '#protocol';
 import type { ListenerSecurity, SecurityProtocol } from '#transport';
 
@@ -5,7 +6,7 @@ import type { ListenerSecurity, SecurityProtocol } from '#transport';
 const securityProtocols: readonly SecurityProtocol[] = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'];
 
 /** Kafka's code of the security protocol of a listener, for the registration of a broker. @throws KafkaError INVALID_CONFIG */
-export function securityProtocolCode(name: string, properties: ReadonlyMap<string, string> | undefined): number {
+export function securityProtocolCode(name: string, properties: ConfigTexts | undefined): number {
   return securityProtocols.indexOf(listenerSecurityOf(name, properties).protocol);
 }
 
@@ -14,7 +15,7 @@ export function securityProtocolCode(name: string, properties: ReadonlyMap<strin
  * another name uses `security.inter.broker.protocol`, which is PLAINTEXT by default. Names are case-insensitive, as in Kafka.
  * @throws KafkaError INVALID_CONFIG if the protocol does not exist, or if the map has no entry for the listener
  */
-export function listenerSecurityOf(name: string, properties: ReadonlyMap<string, string> = new Map()): ListenerSecurity {
+export function listenerSecurityOf(name: string, properties: ConfigTexts = new Map()): ListenerSecurity {
   const map = properties.get('listener.security.protocol.map')?.trim() ?? '';
   const entries = new Map(map.split(',').map((entry) => entry.split(':').map((part) => part.trim().toUpperCase()) as [string, string]));
   const interBroker = properties.get('security.inter.broker.protocol')?.trim();

@@ -61,7 +61,7 @@ type SharedOptions = Omit<KafkaServerOptions, 'hosts' | 'port' | 'listener' | 't
 /** Opens all listeners. If a listener cannot be opened, closes the listeners that are already open, and throws. */
 export async function openListeners(config: BrokerConfig, options: SharedOptions): Promise<KafkaServer[]> {
   const servers: KafkaServer[] = [];
-  const allowsPlaintext = options.configs.broker(emptyImage, 'security.allow.plaintext') === 'true';
+  const allowsPlaintext = options.configs.broker(emptyImage, 'security.allow.plaintext');
   if (allowsPlaintext)
     options.log.warn({}, 'accepting connections without TLS and without a login. Remove --insecure when all clients use TLS');
   try {

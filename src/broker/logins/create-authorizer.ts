@@ -8,20 +8,20 @@ export function createAuditLog(
   platform: Platform,
   { nodeId, configs, listeners }: { nodeId: number; configs: EffectiveConfigs; listeners: readonly ListenerSecurity[] },
 ): AuditLog {
-  const isOpen = !configs.broker(emptyImage, 'authorizer.class.name') && listeners.every(({ protocol }) => protocol === 'PLAINTEXT');
+  const isOpen = !configs.hasAuthorizer && listeners.every(({ protocol }) => protocol === 'PLAINTEXT');
   const output = createAuditWriter(platform, { path: configs.broker(emptyImage, 'audit.log.file'), isOpen });
   return new AuditLog({ clock: platform.clock, output, fields: { broker: nodeId } });
 }
 
 /** Creates the authorizer that `authorizer.class.name` selects. It uses the ACLs in the latest metadata image. */
 export function createAuthorizer(configs: EffectiveConfigs, audit: AuditLog, image: () => MetadataImage): Authorizer {
-  const read = (name: string) => configs.broker(emptyImage, name) ?? '';
-  if (read('authorizer.class.name') === '') return openAuthorizer;
+  const read = configs.ofBroker(emptyImage);
+  if (!configs.hasAuthorizer) return openAuthorizer;
   const superUsers = read('super.users').split(';');
   return new StandardAuthorizer({
     acls: () => image().acls,
     superUsers: new Set(superUsers.map((name) => name.trim()).filter((name) => name !== '')),
-    allowsWithoutAcls: read('allow.everyone.if.no.acl.found').toLowerCase() === 'true',
+    allowsWithoutAcls: read('allow.everyone.if.no.acl.found'),
     onDenial: (denial) => audit.denial(denial),
   });
 }

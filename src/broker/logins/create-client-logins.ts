@@ -1,4 +1,4 @@
-import { type EffectiveConfigs, emptyImage, type MetadataLoader } from '#metadata';
+import type { EffectiveConfigs, MetadataLoader } from '#metadata';
 import type { Logger, Platform } from '#platform';
 import { KafkaError } from '#protocol';
 import { type AuditLog, type BrokerAuthenticator, type BrokerLogin, ClientLogins, ListenerLogins, readSaslSettings } from '#security';
@@ -34,7 +34,7 @@ export function createClientLogins(
   };
   const listeners = servers.flatMap(({ listener }) => {
     if (!usesSasl(listener)) return [];
-    const settings = readSaslSettings(listener.name, (name) => configs.listener(emptyImage, listener.name, name) ?? undefined);
+    const settings = readSaslSettings(listener.name, configs.ofListener(listener.name));
     const brokerLogin = brokerLogins.get(listener.name);
     return [[listener.name, new ListenerLogins({ ...common, listener, settings, credentials, brokerLogin })] as const];
   });

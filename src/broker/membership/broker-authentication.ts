@@ -26,7 +26,10 @@ export function createBrokerAuthenticator(
   const { clock, network } = platform;
   const { nodeId: brokerId, peers } = config;
   const addressesOf = (id: number) => findBrokerAddresses(id, image(), raft);
-  const superUsers = (configs.broker(emptyImage, 'super.users') ?? '').split(';').map((name) => name.trim());
+  const superUsers = configs
+    .broker(emptyImage, 'super.users')
+    .split(';')
+    .map((name) => name.trim());
   const admission =
     certificates &&
     new Admission({

@@ -111,7 +111,7 @@ export class BrokerStatus {
 
   get #foundersNeeded(): number {
     const { brokerCount, configs, image } = this.#options;
-    return configs.brokerBoolean(image(), 'controller.quorum.formation.require.all') ? brokerCount : Math.floor(brokerCount / 2) + 1;
+    return configs.broker(image(), 'controller.quorum.formation.require.all') ? brokerCount : Math.floor(brokerCount / 2) + 1;
   }
 
   /** Like {@link whenReady}, for a request. The wait of the founders does not count, because brokers may start at any time. */

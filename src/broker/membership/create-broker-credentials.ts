@@ -1,4 +1,4 @@
-import { type EffectiveConfigs, emptyImage } from '#metadata';
+import type { EffectiveConfigs } from '#metadata';
 import type { Platform } from '#platform';
 import { KafkaError } from '#protocol';
 import { BrokerCredentials, type BrokerLogin, readBrokerLogin } from '#security';
@@ -21,9 +21,15 @@ export function createBrokerCredentials(platform: Platform, config: BrokerConfig
     const { name } = listener;
     const isInterBroker = listener === listeners[0] && rolesOf(config.properties).isBroker;
     const mechanismSetting = isInterBroker ? 'sasl.mechanism.inter.broker.protocol' : 'sasl.mechanism.controller.protocol';
-    const setting = (key: string) => configs.listener(emptyImage, name, key) ?? undefined;
     try {
-      const login = readBrokerLogin({ listener: name, mechanismSetting, setting, clock, random, disk: settingsDisk });
+      const login = readBrokerLogin({
+        listener: name,
+        mechanismSetting,
+        configs: configs.ofListener(name),
+        clock,
+        random,
+        disk: settingsDisk,
+      });
       logins.set(name, { ...login, needsTls: usesTls(listener) });
     } catch (error) {
       // A certificate can replace the login, and a single broker connects only to itself.

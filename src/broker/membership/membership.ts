@@ -1,4 +1,4 @@
-import { type ControllerService, type MetadataImage, supportedFeatures } from '#metadata';
+import { type ControllerService, type MetadataImage, readConfig, supportedFeatures } from '#metadata';
 import type { ReplicaManager } from '#replication';
 import type { BrokerOptions } from '../broker-options.ts';
 import type { BrokerParts } from '../broker-parts.ts';
@@ -69,7 +69,7 @@ export class Membership {
         ...endpoint,
         securityProtocol: securityProtocolCode(endpoint.name, config.properties),
       })),
-      rack: config.properties?.get('broker.rack') ?? null,
+      rack: readConfig('broker', config.properties, 'broker.rack') ?? null,
       isRetired: () => this.status.isRetired,
       mayVote: rolesOf(config.properties).isController,
       features: supportedFeatures.map(({ name, minVersion, maxVersion }) => ({

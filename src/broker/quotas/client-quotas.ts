@@ -51,13 +51,13 @@ export class ClientQuotas {
 
   constructor({ clock, configs, ...options }: { clock: Clock; configs: EffectiveConfigs } & HostQuotasOptions) {
     this.#hostQuotas = new HostQuotas(options);
-    const number = (name: string) => configs.brokerNumber(emptyImage, name);
-    const samples = number('quota.window.num');
+    const read = configs.ofBroker(emptyImage);
+    const samples = read('quota.window.num');
     this.#clock = clock;
-    this.#sampleMs = number('quota.window.size.seconds') * 1000;
+    this.#sampleMs = read('quota.window.size.seconds') * 1000;
     this.#windowSeconds = (Math.max(1, samples - 1) * this.#sampleMs) / 1000;
     const createRate = () => new WindowedRate(samples, this.#sampleMs);
-    const burstSeconds = number('controller.quota.window.num') * number('controller.quota.window.size.seconds');
+    const burstSeconds = read('controller.quota.window.num') * read('controller.quota.window.size.seconds');
     this.#bytes = { produced: new Quota('producer_byte_rate', createRate), fetched: new Quota('consumer_byte_rate', createRate) };
     this.#requestTime = new Quota('request_percentage', createRate);
     this.#mutations = new Quota('controller_mutation_rate', () => new TokenBucket(burstSeconds));

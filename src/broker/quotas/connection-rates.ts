@@ -51,8 +51,10 @@ export class ConnectionRates {
       ofHost!.countThrottling(hostDelayMs, now);
       return { delayMs: hostDelayMs, refusal: `${host} has exceeded its quota connection_creation_rate=${ofHost!.limit}` };
     }
-    const ofBroker = this.#isForBrokers(listener) ? 0 : this.#enqueue('', this.#limitOf('max.connection.creation.rate'), now);
-    const ofListener = this.#enqueue(listener, this.#limitOf(`listener.name.${listener.toLowerCase()}.max.connection.creation.rate`), now);
+    const { configs } = this.#options;
+    const name = 'max.connection.creation.rate';
+    const ofBroker = this.#isForBrokers(listener) ? 0 : this.#enqueue('', configs.broker(this.image, name), now);
+    const ofListener = this.#enqueue(listener, configs.ofListener(listener, this.image).own(name) ?? unlimited, now);
     const delayMs = Math.max(ofBroker, ofListener);
     if (delayMs > maxQueueMs) return { delayMs: 0, refusal: 'too many new connections wait because of max.connection.creation.rate' };
     ofHost?.meter.record(1, now);
@@ -62,13 +64,8 @@ export class ConnectionRates {
   /** Whether clients have other listeners. If so, the limit of the broker does not delay the connections of other brokers, as in Kafka. */
   #isForBrokers(listener: string): boolean {
     const { configs } = this.#options;
-    const names = (configs.broker(this.image, 'listeners') ?? '').split(',').map((address) => address.split(':', 1)[0]);
+    const names = configs.broker(this.image, 'listeners').map((address) => address.split(':', 1)[0]);
     return listener === configs.broker(this.image, 'inter.broker.listener.name') && names.some((name) => name !== listener);
-  }
-
-  #limitOf(name: string): number {
-    const text = this.#options.configs.broker(this.image, name);
-    return text === null ? unlimited : Number(text);
   }
 
   /** Adds a connection to a queue. Returns how long it waits until the rate allows it. */

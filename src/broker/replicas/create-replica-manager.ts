@@ -28,6 +28,6 @@ export function createReplicaManager(
     throttleOf: (role, image) => throttled[role].settings(image),
     logConfigOf: (topic, image) => configs.logConfig(image, topic),
     minInsyncReplicasOf: (topic, partition, image) => configs.minInsyncReplicas(image, topic, partition),
-    allowsUncleanLeaders: (topic, image) => configs.topic(image, topic, 'unclean.leader.election.enable') === 'true',
+    allowsUncleanLeaders: (topic, image) => configs.topic(image, topic, 'unclean.leader.election.enable'),
   });
 }

@@ -13,7 +13,7 @@ export class ThrottledReplicas {
   readonly #configs: EffectiveConfigs;
   readonly #role: 'leader' | 'follower';
   /** Parsed lists of throttled replicas by topic. A list may contain thousands of replicas, so it is parsed only when it changes. */
-  readonly #parsed = new Map<string, { readonly text: string; readonly partitions: ThrottledPartitions }>();
+  readonly #parsed = new Map<string, { readonly list: readonly string[]; readonly partitions: ThrottledPartitions }>();
 
   constructor(configs: EffectiveConfigs, role: 'leader' | 'follower') {
     this.#configs = configs;
@@ -21,7 +21,7 @@ export class ThrottledReplicas {
   }
 
   settings(image: MetadataImage): ThrottleSettings {
-    const rate = this.#configs.brokerNumber(image, `${this.#role}.replication.throttled.rate`);
+    const rate = this.#configs.broker(image, `${this.#role}.replication.throttled.rate`);
     if (rate === Number.MAX_SAFE_INTEGER) this.#parsed.clear();
     const isListed = (topic: string, partition: number) => {
       const partitions = this.#throttledPartitionsOf(image, topic);
@@ -38,21 +38,21 @@ export class ThrottledReplicas {
   }
 
   #throttledPartitionsOf(image: MetadataImage, topic: string): ThrottledPartitions {
-    const text = this.#configs.topic(image, topic, `${this.#role}.replication.throttled.replicas`);
+    const list = this.#configs.topic(image, topic, `${this.#role}.replication.throttled.replicas`);
     const known = this.#parsed.get(topic);
-    if (known?.text === text) return known.partitions;
-    const partitions = parseThrottledReplicas(text, this.#configs.nodeId);
-    this.#parsed.set(topic, { text, partitions });
+    if (known?.list === list) return known.partitions;
+    const partitions = parseThrottledReplicas(list, this.#configs.nodeId);
+    this.#parsed.set(topic, { list, partitions });
     return partitions;
   }
 }
 
 /**
  * Parses a list of throttled replicas and returns the partitions of this broker.
- * @param text `*`, or a comma-separated list of partition:broker
+ * @param list `*`, or elements of the form partition:broker
  */
-function parseThrottledReplicas(text: string, nodeId: number): ThrottledPartitions {
-  if (text.trim() === '*') return 'all';
-  const replicas = text.split(',').map((replica) => replica.trim().split(':'));
+function parseThrottledReplicas(list: readonly string[], nodeId: number): ThrottledPartitions {
+  if (list.includes('*')) return 'all';
+  const replicas = list.map((replica) => replica.split(':'));
   return new Set(replicas.flatMap(([partition, broker]) => (Number(broker) === nodeId ? [Number(partition)] : [])));
 }

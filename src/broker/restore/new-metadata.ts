@@ -95,8 +95,7 @@ export function* createMetadata(
   const configs = new EffectiveConfigs({ nodeId: -1 });
   const topics = old.topics.all().filter(({ name }) => !excludedTopics.includes(name));
   const kept = findMissingDefaults(topicDefaults, old, shape);
-  const keepsOffsetsLonger =
-    !shape.properties?.has(offsetsRetention) && offsetsRetentionMinutes > configs.brokerNumber(old, offsetsRetention);
+  const keepsOffsetsLonger = !shape.properties?.has(offsetsRetention) && offsetsRetentionMinutes > configs.broker(old, offsetsRetention);
   const image = applyRecords([
     ...imageToRecords(old).filter((record) => isKept(record, excludedTopics)),
     ...topics.flatMap(({ name }) => topicDefaultRecords(name, kept, old)),
@@ -104,7 +103,7 @@ export function* createMetadata(
     { name: 'ProducerIdsRecord', value: { brokerId: -1, brokerEpoch: -1n, nextProducerId } },
     ...clusterConfigRecords(old, 'bucket.take.over', takeOver),
     // The old cluster may have had it as a flag. With a shorter retention, the new one would delete restore points.
-    ...(retentionMs > configs.brokerNumber(old, 'bucket.retention.ms')
+    ...(retentionMs > configs.broker(old, 'bucket.retention.ms')
       ? clusterConfigRecords(old, 'bucket.retention.ms', String(retentionMs))
       : []),
     ...(keepsOffsetsLonger ? clusterConfigRecords(old, offsetsRetention, String(offsetsRetentionMinutes)) : []),

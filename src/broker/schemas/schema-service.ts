@@ -73,7 +73,7 @@ export class SchemaService {
       import('./schemas-topic.ts'),
     ]);
     const { clock, random, log, configs, image, client, maxBytes } = this.#options;
-    const setting = (name: string) => configs.broker(image(), name) || undefined;
+    const setting = (name: `schema.registry.${'url' | 'basic.auth.user.info'}`) => configs.broker(image(), name) || undefined;
     const url = setting('schema.registry.url');
     const registry = new TopicRegistry({
       log: new SchemasTopicLog({ ...this.#options, cluster: client() }),

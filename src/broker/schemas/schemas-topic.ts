@@ -68,7 +68,7 @@ export class SchemasTopicLog implements SchemaLog {
 
   create(): Promise<void> {
     const { configs, image } = this.#options;
-    const replicationFactor = configs.brokerNumber(image(), 'offsets.topic.replication.factor');
+    const replicationFactor = configs.broker(image(), 'offsets.topic.replication.factor');
     const settings = { ...managedConfigs, 'max.message.bytes': String(maxMessageBytes) };
     return asRegistryErrors(async () => {
       await createTopic(this.#cluster, { name: schemasTopic, partitions: 1, replicationFactor, settings }).catch((error: unknown) => {

@@ -28,7 +28,7 @@ export function authorizeDeadLetterTopic(
     )
       continue;
     const isCreated =
-      image().topics.byName(topic) === undefined && configs.brokerBoolean(image(), 'errors.deadletterqueue.auto.create.topics.enable');
+      image().topics.byName(topic) === undefined && configs.broker(image(), 'errors.deadletterqueue.auto.create.topics.enable');
     const missing = caller.may('write', { topic }) ? isCreated && !mayCreateTopic(topic, caller) && 'CREATE' : 'WRITE';
     if (missing) throw new KafkaError('TOPIC_AUTHORIZATION_FAILED', `to set ${topicConfig}, the client needs ${missing} on that topic`);
   }

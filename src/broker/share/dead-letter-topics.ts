@@ -100,7 +100,7 @@ export class DeadLetterTopics {
     const { clock, configs, image, client, logger } = this.#options;
     const { groupId, topicId, partition } = source.key;
     const topic = await this.#findTopic(groupId);
-    const maxBytes = configs.topicNumber(image(), topic.name, 'max.message.bytes');
+    const maxBytes = configs.topic(image(), topic.name, 'max.message.bytes');
     const origin = { groupId, topic: image().topics.byId(topicId)?.name ?? topicId, partition };
     const mayCopy = this.#mayCopy(groupId, origin.topic, topic.name);
     const contents = mayCopy
@@ -136,7 +136,7 @@ export class DeadLetterTopics {
   /** Whether dead letters get the keys and values of their records. */
   #mayCopy(groupId: string, source: string, target: string): boolean {
     const { configs, image, authorizer, logger } = this.#options;
-    if (configs.group(image(), groupId, 'errors.deadletterqueue.copy.record.enable') !== 'true') return false;
+    if (!configs.group(image(), groupId, 'errors.deadletterqueue.copy.record.enable')) return false;
     const principal = findIndirectReader(authorizer, image().acls, { groupId, source, target });
     if (principal === undefined) return true;
     logger.warn(
@@ -153,16 +153,16 @@ export class DeadLetterTopics {
     const refuse = (problem: string) =>
       new KafkaError('INVALID_CONFIG', `errors.deadletterqueue.topic.name=${name} of group ${groupId}: ${problem}`);
     if (name === '') throw refuse('the group has no dead-letter topic');
-    const prefix = configs.broker(image(), 'errors.deadletterqueue.topic.name.prefix') ?? '';
+    const prefix = configs.broker(image(), 'errors.deadletterqueue.topic.name.prefix');
     if (!name.startsWith(prefix)) throw refuse(`the name must start with ${prefix} (errors.deadletterqueue.topic.name.prefix)`);
     if (isInternalTopic(name)) throw refuse('this is an internal topic');
     const topic = image().topics.byName(name);
     if (topic !== undefined) {
-      if (configs.topic(image(), name, 'errors.deadletterqueue.group.enable') !== 'true')
+      if (!configs.topic(image(), name, 'errors.deadletterqueue.group.enable'))
         throw refuse('the topic does not accept dead letters; set errors.deadletterqueue.group.enable=true for it');
       return topic;
     }
-    if (configs.broker(image(), 'errors.deadletterqueue.auto.create.topics.enable') !== 'true')
+    if (!configs.broker(image(), 'errors.deadletterqueue.auto.create.topics.enable'))
       throw refuse('the topic does not exist; create it, or set errors.deadletterqueue.auto.create.topics.enable=true');
     const settings = [
       { name: 'errors.deadletterqueue.group.enable', value: 'true' },

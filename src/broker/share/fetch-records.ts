@@ -73,7 +73,7 @@ export async function fetchUntilDue(
   const startedAt = clock.monotonic();
   let deadline = startedAt + request.maxWaitMs;
   const awaitBucket = () => {
-    deadline = startedAt + configs.brokerNumber(image(), 'remote.fetch.max.wait.ms');
+    deadline = startedAt + configs.broker(image(), 'remote.fetch.max.wait.ms');
   };
   const responseMemory = new ResponseMemory(responses, { clock, connection: caller.connection });
   // Start with a different partition each time, so that a busy one cannot starve the others.
@@ -144,8 +144,7 @@ async function fetchPartition(
   { caller }: Context,
   { configs, image, responses }: ShareDependencies,
 ): Promise<{ records: Buffer; acquired: readonly AcquiredRecords[] } | 'downloading'> {
-  const isolationLevel =
-    configs.group(image(), groupId, 'share.isolation.level') === 'read_committed' ? 'read_committed' : 'read_uncommitted';
+  const isolationLevel = configs.group(image(), groupId, 'share.isolation.level');
   // If the member has already locked records of other partitions, do not wait for memory, because the locks could expire.
   const mayWait = maxBytes === request.maxBytes || !responses.isScarce;
   let previousOffset: bigint | undefined;

@@ -34,11 +34,11 @@ export class ShareCoordinatorService {
   readonly #coordinators: Coordinators;
 
   constructor({ clock, logger, configs, coordinators, partitions, memory, image, onFatalError }: ShareCoordinatorOptions) {
-    const number = (name: string) => configs.brokerNumber(image(), name);
+    const read = configs.ofBroker(image());
     const config = () => ({
-      updatesPerSnapshot: number('share.coordinator.snapshot.update.records.per.snapshot'),
-      pruneIntervalMs: number('share.coordinator.state.topic.prune.interval.ms'),
-      coldSnapshotIntervalMs: number('share.coordinator.cold.partition.snapshot.interval.ms'),
+      updatesPerSnapshot: read('share.coordinator.snapshot.update.records.per.snapshot'),
+      pruneIntervalMs: read('share.coordinator.state.topic.prune.interval.ms'),
+      coldSnapshotIntervalMs: read('share.coordinator.cold.partition.snapshot.interval.ms'),
     });
     this.#coordinators = coordinators;
     this.runtime = new CoordinatorRuntime({
@@ -46,7 +46,7 @@ export class ShareCoordinatorService {
       clock,
       logger,
       codec: shareRecordCodec,
-      commitTimeoutMs: configs.brokerNumber(image(), 'offsets.commit.timeout.ms'),
+      commitTimeoutMs: configs.broker(image(), 'offsets.commit.timeout.ms'),
       memory,
       createCore: () => new ShareCoordinator(config, memory, (topicId) => image().topics.byId(topicId) !== undefined),
       runEffects: (index, effects) => {

@@ -178,5 +178,5 @@ class FetchedPartitions {
 }
 
 export function lockDurationOf(groupId: string, { configs, image }: ShareDependencies): number {
-  return configs.groupNumber(image(), groupId, 'share.record.lock.duration.ms');
+  return configs.group(image(), groupId, 'share.record.lock.duration.ms');
 }

@@ -39,8 +39,8 @@ export class ShareGroups {
     this.sessions = new ShareSessions(
       {
         clock,
-        maxSessions: () => configs.brokerNumber(image(), 'group.share.max.share.sessions'),
-        maxLockMs: () => configs.brokerNumber(image(), 'group.share.max.record.lock.duration.ms'),
+        maxSessions: () => configs.broker(image(), 'group.share.max.share.sessions'),
+        maxLockMs: () => configs.broker(image(), 'group.share.max.record.lock.duration.ms'),
       },
       {
         ended: (memberId, key) => {

@@ -159,16 +159,15 @@ export class SharePartitions {
 
   #configOf(groupId: string): DeliveryConfig {
     const { configs, image } = this.#options;
-    const number = (name: string) => configs.groupNumber(image(), groupId, name);
-    const text = (name: string) => configs.group(image(), groupId, name);
-    const initialMs = number('share.retry.backoff.ms');
+    const read = configs.ofGroup(image(), groupId);
+    const initialMs = read('share.retry.backoff.ms');
     return {
-      lockDurationMs: number('share.record.lock.duration.ms'),
-      deliveryCountLimit: number('share.delivery.count.limit'),
-      maxRecordLocks: number('share.partition.max.record.locks'),
-      mayRenew: text('share.renew.acknowledge.enable') === 'true',
-      hasDeadLetterTopic: text('errors.deadletterqueue.topic.name') !== '',
-      retryBackoff: { initialMs, maxMs: Math.max(initialMs, number('share.retry.backoff.max.ms')) },
+      lockDurationMs: read('share.record.lock.duration.ms'),
+      deliveryCountLimit: read('share.delivery.count.limit'),
+      maxRecordLocks: read('share.partition.max.record.locks'),
+      mayRenew: read('share.renew.acknowledge.enable'),
+      hasDeadLetterTopic: read('errors.deadletterqueue.topic.name') !== '',
+      retryBackoff: { initialMs, maxMs: Math.max(initialMs, read('share.retry.backoff.max.ms')) },
     };
   }
 

@@ -33,7 +33,7 @@ export const handleDescribeTopicPartitions = handler(
     if ((request.cursor?.partitionIndex ?? 0) < 0) {
       throw new KafkaError('INVALID_REQUEST', `the partition index of the cursor is negative: ${request.cursor?.partitionIndex}`);
     }
-    const limit = Math.min(Math.max(request.responsePartitionLimit, 1), configs.staticBrokerNumber('max.request.partition.size.limit'));
+    const limit = Math.min(Math.max(request.responsePartitionLimit, 1), configs.staticBroker('max.request.partition.size.limit'));
     const topics: TopicResponse[] = [];
     let left = limit;
     const { scheduler } = clock;

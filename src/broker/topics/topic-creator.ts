@@ -48,7 +48,7 @@ export class TopicCreator {
 
   get isAutoCreationEnabled(): boolean {
     const { configs, image } = this.#options;
-    return configs.brokerBoolean(image(), 'auto.create.topics.enable');
+    return configs.broker(image(), 'auto.create.topics.enable');
   }
 
   /**
@@ -108,7 +108,7 @@ export class TopicCreator {
     const allowed = names.filter((name) => mayCreateTopic(name, caller));
     const internal = allowed.flatMap((name) => coordinators.internalTopic(name) ?? []);
     const quota = quotas.mutations(true, caller);
-    const partitions = configs.brokerNumber(image(), 'num.partitions');
+    const partitions = configs.broker(image(), 'num.partitions');
     const others = allowed
       .filter((name) => coordinators.internalTopic(name) === undefined)
       .filter((name) => quota === undefined || this.#pending.has(name) || quota.tryCharge(partitions))
@@ -120,12 +120,12 @@ export class TopicCreator {
   }
 
   #createInternalTopic(topic: InternalTopic): Promise<unknown> {
-    const number = (name: string) => this.#options.configs.brokerNumber(this.#options.image(), name);
-    const configs = { ...topic.configs, 'segment.bytes': String(number(topic.segmentBytes)) };
+    const read = this.#options.configs.ofBroker(this.#options.image());
+    const configs = { ...topic.configs, 'segment.bytes': String(read(topic.segmentBytes)) };
     const wanted = {
       name: topic.name,
-      numPartitions: number(topic.partitions),
-      replicationFactor: number(topic.replicationFactor),
+      numPartitions: read(topic.partitions),
+      replicationFactor: read(topic.replicationFactor),
       assignments: [],
       configs: Object.entries(configs).map(([name, value]) => ({ name, value })),
     };

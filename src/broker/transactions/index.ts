@@ -30,18 +30,18 @@ export const transactionHandlers = [
 /** Creates this broker's transaction coordinator, and connects it to the partitions of __transaction_state. */
 export function createTransactions(services: BrokerServices, { logger, memory, coordinators }: Coordination) {
   const { clock, configs, image, client, onFatalError } = services;
-  const number = (name: string) => configs.brokerNumber(image(), name);
+  const read = configs.ofBroker(image());
   const producerIds = new ProducerIdManager(services.allocateProducerIds);
   const transactions = new TransactionService({
     clock,
     logger,
     memory,
     settings: {
-      timeoutCheckMs: number('transaction.abort.timed.out.transaction.cleanup.interval.ms'),
-      expiryCheckMs: number('transaction.remove.expired.transaction.cleanup.interval.ms'),
-      expirationMs: number('transactional.id.expiration.ms'),
+      timeoutCheckMs: read('transaction.abort.timed.out.transaction.cleanup.interval.ms'),
+      expiryCheckMs: read('transaction.remove.expired.transaction.cleanup.interval.ms'),
+      expirationMs: read('transactional.id.expiration.ms'),
     },
-    maxTimeoutMs: () => number('transaction.max.timeout.ms'),
+    maxTimeoutMs: () => read('transaction.max.timeout.ms'),
     partitions: () => image().topics.byName(transactionsTopic.name)?.partitions.length,
     nextProducerId: () => producerIds.next(),
     leaderOf: (topic, partition) => image().topics.byName(topic)?.partitions[partition]?.leader,

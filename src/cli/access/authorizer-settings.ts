@@ -1,5 +1,5 @@
 import { type Cluster, readMetadata } from '#client';
-import { configResourceCodes } from '#metadata';
+import { configResourceCodes, readConfig } from '#metadata';
 import { KafkaError } from '#protocol';
 import { describeConfigs } from '#protocol/apis/describe-configs.ts';
 
@@ -20,9 +20,9 @@ export async function readAuthorizerSettings(cluster: Cluster): Promise<Authoriz
   const settings = new Map(configs.map(({ name, value }) => [name, value]));
   const superUsers = settings.get('super.users');
   return {
-    isEnabled: Boolean(settings.get('authorizer.class.name')),
+    isEnabled: readConfig('broker', settings, 'authorizer.class.name') !== '',
     // Apache Kafka returns null, because it does not know whether the setting is a secret.
     superUsers: superUsers === null ? undefined : new Set((superUsers ?? '').split(';').map((name) => name.trim())),
-    allowsWithoutAcls: settings.get('allow.everyone.if.no.acl.found') === 'true',
+    allowsWithoutAcls: readConfig('broker', settings, 'allow.everyone.if.no.acl.found'),
   };
 }

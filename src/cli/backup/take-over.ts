@@ -35,7 +35,7 @@ export async function takeOverBucket(flags: BucketFlags, newBrokers: NewBrokers,
       bucket,
       targets,
       signal,
-      idleIntervalMs: new EffectiveConfigs({ nodeId: -1, properties }).brokerNumber(emptyImage, 'bucket.idle.interval.ms'),
+      idleIntervalMs: new EffectiveConfigs({ nodeId: -1, properties }).broker(emptyImage, 'bucket.idle.interval.ms'),
       check: ({ head }) => void (head?.isSecure && requireSameSecurity(`The backup in ${location}`, security)),
       onWait(reason) {
         server!.reason = reason;

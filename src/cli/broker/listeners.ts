@@ -1,11 +1,12 @@
 import { type MoreListener, rolesOf } from '#broker';
+import type { ConfigTexts } from '#metadata';
 import { splitList } from '#notation';
 import { type Address, explainInvalidHost, isLoopback, loopbackHosts, wildcardAddresses } from '#platform';
 import { parsePort } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 
-type Settings = ReadonlyMap<string, string>;
+type Settings = ConfigTexts;
 
 /** The listeners of a broker and their advertised addresses, from flags and Kafka's settings. */
 export interface Listeners {

@@ -167,12 +167,15 @@ test('a broker started by `up` ignores node and listener settings from the envir
   });
 });
 
-test('log.dirs with several directories is rejected', () => {
-  const environment = { settings: new Map([['log.dirs', '/a,/b']]), variables: new Map(), notes: [] };
+test('of several directories in log.dirs, the first is used, unless another one contains data', () => {
+  const disk = memoryDisk();
+  const read = () => readBrokerFlags({ id: '1', port: '1', logLevel: 'info', config: ['log.dirs=/a,/b'] }, disk);
+  expect(read().directory).toBe('/a');
 
-  expect(() => readBrokerFlags({ id: '1', port: '1', logLevel: 'info' }, memoryDisk(), environment)).toThrow(
-    'log.dirs=/a,/b: only one data directory is supported',
-  );
+  disk.makeDirectory('/b');
+  disk.open('/b/meta.properties', 'create').close();
+
+  expect(read).toThrow('log.dirs=/a,/b: only one data directory is supported, but /b contains data');
 });
 
 test('a broker ignores its own advertised address in --peers', () => {

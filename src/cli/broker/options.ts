@@ -1,5 +1,6 @@
 import { type MoreListener, rolesOf } from '#broker';
 import type { EnvironmentSettings } from '#image';
+import { type ConfigTexts, readConfig } from '#metadata';
 import { splitList } from '#notation';
 import { type Address, type Disk, formatAddress, isLoopback, type LogLevel, logLevels, wildcardAddresses } from '#platform';
 import { parseAddress, parseNodeId, parsePeers } from '../addresses.ts';
@@ -39,7 +40,7 @@ export interface BrokerSettings {
   /** True if no advertised address is configured. In that case, Metadata responses contain the address that the client connected to. */
   advertisesLocalAddress: boolean;
   moreListeners: readonly MoreListener[];
-  properties: ReadonlyMap<string, string>;
+  properties: ConfigTexts;
   /** The flag, file or environment variable that set each property, for error messages. */
   sources: ReadonlyMap<string, string>;
   logLevel: LogLevel;
@@ -94,7 +95,7 @@ export function readBrokerFlags(
     throw new UsageError('--data', flags.data, 'cannot be combined with --memory', 'Remove one of the two');
   }
   if (flags.data !== undefined) checkBrokerDirectory(disk, flags.data, id);
-  const expectsBrokers = flags.admitsBrokers || settings.get('controller.quorum.auto.join.enable') === 'true' || !isBroker;
+  const expectsBrokers = flags.admitsBrokers || readConfig('broker', settings, 'controller.quorum.auto.join.enable') || !isBroker;
   const defaultHost = advertised === undefined ? defaultAdvertisedHost(hosts, peers, machine, expectsBrokers) : undefined;
   if (defaultHost?.note !== undefined) notes.push(defaultHost.note);
   if (!flags.supervised) notes.push(...environment.notes);
@@ -105,7 +106,7 @@ export function readBrokerFlags(
     id,
     port,
     peers,
-    directory: flags.memory ? undefined : (flags.data ?? readDataDirectory(settings) ?? `${defaultDataDirectory}/${id}`),
+    directory: flags.memory ? undefined : (flags.data ?? readDataDirectory(settings, disk) ?? `${defaultDataDirectory}/${id}`),
     hosts,
     listenerName,
     advertisedHost: advertised?.host ?? defaultHost!.host,
@@ -139,16 +140,16 @@ export function estimateClusterSize(flags: BrokerFlags, disk: Disk, environment:
 
 /** The authorizers of Kafka with ZooKeeper have the same ACLs and settings as the standard authorizer. */
 export function replaceOldAuthorizer(settings: Map<string, string>): void {
-  if (oldAuthorizers.includes(settings.get('authorizer.class.name')?.trim() ?? ''))
+  if (oldAuthorizers.includes(readConfig('broker', settings, 'authorizer.class.name')))
     settings.set('authorizer.class.name', 'org.apache.kafka.metadata.authorizer.StandardAuthorizer');
 }
 
-function ownVoterAddress(settings: ReadonlyMap<string, string>, id: number): Address | undefined {
+function ownVoterAddress(settings: ConfigTexts, id: number): Address | undefined {
   const entry = splitList(settings.get('controller.quorum.voters')).find((voter) => voter.startsWith(`${id}@`));
   return entry === undefined ? undefined : parseAddress('controller.quorum.voters', entry.slice(entry.indexOf('@') + 1));
 }
 
-function readNodeId(flags: BrokerFlags, settings: ReadonlyMap<string, string>): number {
+function readNodeId(flags: BrokerFlags, settings: ConfigTexts): number {
   if (flags.id !== undefined) return parseNodeId('--id', flags.id);
   const name = settings.has('node.id') ? 'node.id' : 'broker.id';
   const value = settings.get(name);
@@ -158,7 +159,7 @@ function readNodeId(flags: BrokerFlags, settings: ReadonlyMap<string, string>): 
 /** Reads the addresses of the other brokers from --peers, or from Kafka's quorum settings. */
 function readPeers(
   flags: BrokerFlags,
-  settings: ReadonlyMap<string, string>,
+  settings: ConfigTexts,
   id: number,
   { hosts, port, more, advertised }: Listeners,
   machine: HostEnvironment,
@@ -219,11 +220,19 @@ function formatHost(host: string): string {
   return formatAddress({ host, port: 0 }).replace(/:0$/, '');
 }
 
-/** Reads log.dirs or log.dir. @throws UsageError if it contains several directories */
-function readDataDirectory(settings: ReadonlyMap<string, string>): string | undefined {
+/** Reads the first directory in log.dirs or log.dir. @throws UsageError if another one contains data, which the broker would not serve */
+function readDataDirectory(settings: ConfigTexts, disk: Disk): string | undefined {
   const text = settings.get('log.dirs') ?? settings.get('log.dir');
-  if (text?.includes(',')) throw new UsageError('log.dirs', text, 'only one data directory is supported', 'Remove the other directories');
-  return text?.trim() || undefined;
+  const [first, ...others] = splitList(text);
+  const used = others.find((directory) => directory !== first && hasBrokerData(disk, directory));
+  if (used !== undefined)
+    throw new UsageError(
+      'log.dirs',
+      text!,
+      `only one data directory is supported, but ${used} contains data`,
+      'List only the directory to use',
+    );
+  return first;
 }
 
 /** Returns the value of a required flag. @throws CliError if it is missing */

@@ -8,7 +8,8 @@ import {
   updateClientSettings,
 } from '#certificates';
 import type { EnvironmentSettings } from '#image';
-import { parseProperties } from '#notation';
+import type { ConfigTexts } from '#metadata';
+import { parseProperties, splitList } from '#notation';
 import { type Disk, formatAddress, type Platform, wildcardAddresses } from '#platform';
 import { explainInvalidName, SecurityFiles } from '#security';
 import { readMetaProperties } from '#storage';
@@ -42,7 +43,7 @@ export async function loadBrokerSettings(
   let files = found === undefined ? undefined : openSecurityFiles(found, platform);
   const hasJoined = files?.exists === true;
   const invitation = await readInvitation(flags.join, { environment: host.environment, disk: platform.disk, hasJoined });
-  const read = (own: SecurityFiles, saved: ReadonlyMap<string, string> = parseProperties(own.find('settings') ?? '')) =>
+  const read = (own: SecurityFiles, saved: ConfigTexts = parseProperties(own.find('settings') ?? '')) =>
     readSecureFlags(
       { ...flags, ...choice, data: own.dataDirectory, admitsBrokers: true },
       new Map([...own.brokerSettings(), ...saved]),
@@ -114,7 +115,7 @@ function readSecureFlags(
 function findDataDirectory(flags: BrokerFlags, platform: Platform, environment: EnvironmentSettings): string | undefined {
   if (flags.memory) return undefined;
   const { settings } = readSettings(platform.disk, { file: flags.properties, flags: flags.config ?? [], environment });
-  const configured = flags.data ?? settings.get('log.dirs') ?? settings.get('log.dir');
+  const configured = flags.data ?? splitList(settings.get('log.dirs') ?? settings.get('log.dir'))[0];
   if (configured !== undefined) return configured.trim();
   const id = readId(flags, platform, environment);
   return id === undefined ? findStoppedBroker(platform) : `${defaultDataDirectory}/${id}`;

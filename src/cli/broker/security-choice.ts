@@ -51,7 +51,7 @@ export function requireSecurityChoice(settings: ListenerSettings, { insecure = f
 
 /** Whether clients need TLS, a login or ACLs. A restore point stores the same fact. */
 export function isSecureBroker(settings: ListenerSettings): boolean {
-  return hasSecureListener(settings) || Boolean(settings.properties?.get('authorizer.class.name'));
+  return hasSecureListener(settings) || Boolean(settings.properties?.get('authorizer.class.name')?.trim());
 }
 
 /** Calls {@link requireSameSecurity} if a restore has written one of these data directories. */
@@ -76,7 +76,7 @@ export function warnAboutOpenListeners(settings: BrokerSettings): string[] {
   const listeners = [{ name: settings.listenerName, hosts: settings.hosts }, ...settings.moreListeners];
   const open = listeners.filter(({ name, hosts }) => !isSecure(name, settings) && !hosts.every(isLoopback)).map(({ name }) => name);
   if (open.length === 0) return [];
-  const rights = settings.properties.get('authorizer.class.name')
+  const rights = settings.properties.get('authorizer.class.name')?.trim()
     ? 'has the rights of User:ANONYMOUS'
     : 'can read, write and delete all data';
   return [`no login is needed on ${open.join(', ')}. Everyone who can reach these ports ${rights}.`];

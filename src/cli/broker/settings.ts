@@ -1,4 +1,5 @@
 import type { EnvironmentSettings, MergedSettings } from '#image';
+import type { ConfigTexts } from '#metadata';
 import { decodeText, parseProperties, parseSetting } from '#notation';
 import { type Disk, DiskError } from '#platform';
 import { CliError } from '../cli-error.ts';
@@ -52,7 +53,7 @@ export function readSettings(
 }
 
 /** True if the broker acknowledges records before they are flushed to disk, as Apache Kafka does. */
-export function acknowledgesBeforeSync(settings: ReadonlyMap<string, string>): boolean {
+export function acknowledgesBeforeSync(settings: ConfigTexts): boolean {
   return settings.get('log.flush.mode')?.trim() === 'os';
 }
 

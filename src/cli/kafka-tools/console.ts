@@ -1,4 +1,5 @@
 import { type Cluster, lookUpTopic } from '#client';
+import { parseBoolean } from '#notation';
 import { backoffs, retry, type Timer } from '#platform';
 import { KafkaError } from '#protocol';
 import { metadata } from '#protocol/apis/metadata.ts';
@@ -33,7 +34,7 @@ export const producerTool: Tool = {
       `--topic=${topic}`,
       `--bootstrap-server=${bootstrapServer}`,
       ...(commandConfig ? [`--command-config=${commandConfig}`] : []),
-      ...(properties['parse.key'] === 'true' ? [`--key-separator=${properties['key.separator'] ?? '\t'}`] : []),
+      ...(parseBoolean(properties['parse.key']) ? [`--key-separator=${properties['key.separator'] ?? '\t'}`] : []),
     ];
   },
 };
@@ -90,7 +91,7 @@ function formatOf(args: ToolArguments): string {
     'print.value': 'true',
     ...propertiesOf(args, [...Object.keys(printedParts), 'key.separator']),
   };
-  const parts = Object.entries(printedParts).flatMap(([property, part]) => (properties[property] === 'true' ? [part] : []));
+  const parts = Object.entries(printedParts).flatMap(([property, part]) => (parseBoolean(properties[property]) ? [part] : []));
   return `${parts.join((properties['key.separator'] ?? '\t').replace(/[%\\]/g, '$&$&'))}\\n`;
 }
 

@@ -1,3 +1,5 @@
+import { readConfig } from '#metadata';
+
 /** Where the schemas of records are registered (`schema.registry.url`). */
 export interface SchemaRegistrySettings {
   readonly url: string;
@@ -33,28 +35,26 @@ export interface HttpAccess {
  * @param ownNames host names of this machine and of the cluster's brokers
  */
 export function readHttpAccess(properties: ReadonlyMap<string, string>, ownNames: readonly string[]): HttpAccess {
-  const list = (name: string) =>
-    (properties.get(name) ?? '')
-      .split(',')
-      .map((part) => part.trim())
-      .filter((part) => part !== '');
   // Includes this broker itself, often with the service name of its container: 1@kafka:9093.
-  const quorum = [...list('controller.quorum.voters'), ...list('controller.quorum.bootstrap.servers')];
+  const quorum = [
+    ...readConfig('broker', properties, 'controller.quorum.voters'),
+    ...readConfig('broker', properties, 'controller.quorum.bootstrap.servers'),
+  ];
   const quorumNames = quorum.map((address) => address.replace(/^\d+@/, '').replace(/:\d+$/, ''));
   return {
-    hosts: list('http.allowed.hosts'),
+    hosts: readConfig('broker', properties, 'http.allowed.hosts'),
     ownNames: [...ownNames, ...quorumNames],
-    origins: list('http.allowed.origins').map(normalizeOrigin),
-    ticketSecret: properties.get('http.ticket.secret'),
-    isReadOnly: properties.get('http.read.only') === 'true',
-    clusterName: properties.get('cluster.name') || undefined,
+    origins: readConfig('broker', properties, 'http.allowed.origins').map(normalizeOrigin),
+    ticketSecret: readConfig('broker', properties, 'http.ticket.secret'),
+    isReadOnly: readConfig('broker', properties, 'http.read.only'),
+    clusterName: readConfig('broker', properties, 'cluster.name') || undefined,
     schemaRegistry: readSchemaRegistry(properties),
   };
 }
 
 function readSchemaRegistry(properties: ReadonlyMap<string, string>): SchemaRegistrySettings | undefined {
-  const url = properties.get('schema.registry.url') ?? '';
-  return url === '' ? undefined : { url, userInfo: properties.get('schema.registry.basic.auth.user.info') };
+  const url = readConfig('broker', properties, 'schema.registry.url');
+  return url === '' ? undefined : { url, userInfo: readConfig('broker', properties, 'schema.registry.basic.auth.user.info') };
 }
 
 /** Returns an origin as browsers send it. An address that was copied from a browser has a slash at the end. */

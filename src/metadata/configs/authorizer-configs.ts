@@ -1,16 +1,16 @@
-import { type ConfigDefinition, defineConfig, oneOf } from './definition.ts';
+import { defineConfig } from './definition.ts';
 
 /** Kafka's authorizer class, and the only one that this broker has. */
 const standardAuthorizerClass = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
 
 /** Configs of the authorizer, which decides what clients may do. */
-export const authorizerConfigs: readonly ConfigDefinition[] = [
+export const authorizerConfigs = [
   defineConfig(
     'authorizer.class.name',
     'string',
     '',
     `Set to ${standardAuthorizerClass} to authorize clients with ACLs. Without an authorizer, every client has full access.`,
-    { rule: { ...oneOf('', standardAuthorizerClass), text: `${standardAuthorizerClass}, or empty` } },
+    { rule: { accepts: (value) => value === '' || value === standardAuthorizerClass, text: `${standardAuthorizerClass}, or empty` } },
   ),
   defineConfig(
     'super.users',

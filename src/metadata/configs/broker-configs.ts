@@ -1,7 +1,9 @@
+import { splitList } from '#notation';
 import { authorizerConfigs } from './authorizer-configs.ts';
 import { bucketConfigs, tieredStorageConfigs } from './bucket-configs.ts';
 import { coordinatorConfigs } from './coordinator-configs.ts';
 import {
+  alwaysDefault,
   anyRule,
   atLeast,
   between,
@@ -11,13 +13,18 @@ import {
   listOfWords,
   matchingPattern,
   maxLong,
+  nearestIn,
   oneOf,
   onlyDefault,
+  onlyElements,
+  positiveIn,
+  type Substitution,
+  type ValuesOf,
 } from './definition.ts';
+import { fixedConfigs } from './fixed-configs.ts';
 import { goalConfigs } from './goal-configs.ts';
 import { groupLimitConfigs } from './group-limits.ts';
 import { quotaConfigs } from './quota-configs.ts';
-import { refusedConfigs } from './refused-configs.ts';
 import { saslConfigs } from './sasl-configs.ts';
 import { shareConfigs } from './share-configs.ts';
 import { streamsConfigs } from './streams-configs.ts';
@@ -26,11 +33,20 @@ import { topicConfigs } from './topic-configs.ts';
 
 const dynamicConfig = { dynamic: true } as const;
 const withoutEffect = { effect: 'inert' } as const;
+const builtInSelector = /^(org\.apache\.kafka\.common\.replica\.(Leader|RackAwareReplica)Selector)?$/;
+
+const firstDirectory: Substitution = { reason: 'a broker has one data directory', apply: (value) => splitList(String(value))[0] ?? '' };
+
+/** Kafka keeps records forever with any negative time. It accepts 0 only where a smaller unit overrides it. */
+const retentionTime: Substitution = {
+  reason: 'the time must be positive, or -1 for no limit',
+  apply: (value) => (value === 0 ? undefined : Math.max(Number(value), -1)),
+};
 
 /** Broker id, rack and listeners. These configs can only be set when the broker starts. */
-const identityConfigs: readonly ConfigDefinition[] = [
+const identityConfigs = [
   defineConfig('node.id', 'int', null, 'Id of this broker, unique in the cluster. Same as --id.', { rule: atLeast(0) }),
-  defineConfig('broker.id', 'int', null, 'Old name of node.id.', { rule: atLeast(0) }),
+  defineConfig('broker.id', 'int', null, 'Old name of node.id.'),
   defineConfig(
     'process.roles',
     'list',
@@ -83,8 +99,8 @@ const identityConfigs: readonly ConfigDefinition[] = [
     false,
     'Whether a new cluster forms only when all brokers in --peers are up and empty. By default, a majority is enough.',
   ),
-  defineConfig('log.dir', 'string', null, 'Old name of log.dirs.'),
-  defineConfig('log.dirs', 'string', null, 'The data directory. Only one is supported.'),
+  defineConfig('log.dir', 'string', null, 'Old name of log.dirs.', { substitution: firstDirectory }),
+  defineConfig('log.dirs', 'string', null, 'The data directory. Of a list, only the first is used.', { substitution: firstDirectory }),
   defineConfig(
     'metadata.log.dir',
     'string',
@@ -102,14 +118,14 @@ const identityConfigs: readonly ConfigDefinition[] = [
 ];
 
 /** Configs for creating and deleting topics. */
-const topicCreationConfigs: readonly ConfigDefinition[] = [
+const topicCreationConfigs = [
   defineConfig('num.partitions', 'int', 1, 'Default number of partitions of new topics.', { rule: atLeast(1) }),
   defineConfig(
     'default.replication.factor',
     'int',
     null,
     'Default replication factor of new topics. If it is not set, it is the number of brokers, at most 3.',
-    { rule: between(1, 32_767) },
+    { substitution: positiveIn(1, 32_767) },
   ),
   defineConfig('auto.create.topics.enable', 'boolean', true, 'Whether a metadata request creates missing topics, if the client allows it.'),
   defineConfig('delete.topic.enable', 'boolean', true, 'Whether topics can be deleted.'),
@@ -137,19 +153,19 @@ function hasSeveralSynonyms(topicConfig: ConfigDefinition): boolean {
  * Time configs that exist in several units, such as log.retention.hours and log.retention.ms. If several units are set, the smallest unit
  * takes effect.
  */
-const timeConfigs: readonly ConfigDefinition[] = [
+const timeConfigs = [
   defineConfig(
     'log.retention.ms',
     'long',
     null,
     'Default of the topic config retention.ms: how long records are retained, in milliseconds; -1 means no limit.',
     {
-      rule: atLeast(-1),
+      substitution: nearestIn(-1),
       ...dynamicConfig,
     },
   ),
   defineConfig('log.retention.minutes', 'int', null, 'Like log.retention.ms, in minutes. Used if log.retention.ms is not set.', {
-    rule: anyRule(atLeast(1), onlyDefault(-1, 'forever')),
+    substitution: retentionTime,
   }),
   defineConfig(
     'log.retention.hours',
@@ -157,7 +173,7 @@ const timeConfigs: readonly ConfigDefinition[] = [
     168,
     'Like log.retention.ms, in hours. Used if log.retention.ms and log.retention.minutes are not set.',
     {
-      rule: anyRule(atLeast(1), onlyDefault(-1, 'forever')),
+      substitution: retentionTime,
     },
   ),
   defineConfig(
@@ -186,7 +202,7 @@ const timeConfigs: readonly ConfigDefinition[] = [
     'long',
     null,
     'Default of the topic config flush.ms: interval after which a log is fsynced. Not needed with log.flush.mode=fsync.',
-    { rule: atLeast(0), ...dynamicConfig, ...withoutEffect },
+    { ...dynamicConfig, ...withoutEffect },
   ),
   defineConfig(
     'log.flush.scheduler.interval.ms',
@@ -198,7 +214,7 @@ const timeConfigs: readonly ConfigDefinition[] = [
 ];
 
 /** Configs of partition logs: retention, compaction and recovery. */
-const logConfigs: readonly ConfigDefinition[] = [
+const logConfigs = [
   defineConfig('log.retention.check.interval.ms', 'long', 300_000, 'How often retention checks for segments to delete, in milliseconds.', {
     rule: atLeast(1),
   }),
@@ -262,7 +278,7 @@ const logConfigs: readonly ConfigDefinition[] = [
     'long',
     134_217_728,
     'Memory for the keys of a log during compaction, 24 bytes per key. Logs with more keys are compacted in several passes.',
-    { rule: atLeast(1024), ...dynamicConfig },
+    { rule: atLeast(1024), substitution: nearestIn(1024, 2 ** 31 - 1), ...dynamicConfig },
   ),
   defineConfig(
     'log.cleaner.io.buffer.load.factor',
@@ -270,12 +286,13 @@ const logConfigs: readonly ConfigDefinition[] = [
     0.9,
     'Maximum fill level of log.cleaner.dedupe.buffer.size. Higher values allow more keys per pass, but are slower.',
     {
-      rule: between(0.01, 1),
+      substitution: nearestIn(0.01, 1),
       ...dynamicConfig,
     },
   ),
   defineConfig('log.cleaner.io.buffer.size', 'int', 524_288, 'Read buffer size of the log cleaner.', {
-    rule: atLeast(1024),
+    rule: atLeast(0),
+    substitution: nearestIn(1024, 16 * 1024 * 1024),
     ...dynamicConfig,
   }),
   defineConfig(
@@ -283,7 +300,7 @@ const logConfigs: readonly ConfigDefinition[] = [
     'double',
     '1.7976931348623157E308',
     'Maximum bytes per second that the log cleaner reads and writes. It never uses more than half of the time of the event loop.',
-    { rule: atLeast(1), ...dynamicConfig },
+    { substitution: positiveIn(), ...dynamicConfig },
   ),
   defineConfig(
     'producer.id.expiration.ms',
@@ -310,9 +327,9 @@ const logConfigs: readonly ConfigDefinition[] = [
 ];
 
 /** Configs of heartbeats, leader elections and replication. */
-const clusterConfigs: readonly ConfigDefinition[] = [
+const clusterConfigs = [
   defineConfig('broker.heartbeat.interval.ms', 'int', 500, 'How often a broker sends heartbeats to the controller, in milliseconds.', {
-    rule: atLeast(1),
+    substitution: positiveIn(),
   }),
   defineConfig(
     'broker.session.timeout.ms',
@@ -320,7 +337,7 @@ const clusterConfigs: readonly ConfigDefinition[] = [
     3000,
     'Time without a heartbeat after which the controller fences a broker, in milliseconds.',
     {
-      rule: atLeast(1),
+      substitution: positiveIn(),
     },
   ),
   defineConfig(
@@ -328,15 +345,16 @@ const clusterConfigs: readonly ConfigDefinition[] = [
     'int',
     60_000,
     'No effect: a starting broker tries to register until it succeeds, and logs why the controller has rejected it.',
-    { rule: atLeast(0), ...withoutEffect },
+    withoutEffect,
   ),
   defineConfig(
     'controlled.shutdown.enable',
     'boolean',
     true,
-    'Whether a broker transfers partition leadership to other brokers before it shuts down.',
+    'Whether a broker transfers partition leadership to other brokers before it shuts down. No effect: it always does.',
     {
-      rule: onlyDefault(true, 'controlled shutdown is always enabled'),
+      substitution: alwaysDefault('a broker always transfers its leaderships before it stops'),
+      ...withoutEffect,
     },
   ),
   defineConfig('controller.quorum.election.timeout.ms', 'int', 1000, 'Timeout of a controller election before a new one starts.', {
@@ -365,8 +383,10 @@ const clusterConfigs: readonly ConfigDefinition[] = [
     'Maximum time between two snapshots of the metadata log if there are new records, in milliseconds; 0 disables it.',
     { rule: atLeast(0) },
   ),
-  defineConfig('metadata.max.idle.interval.ms', 'int', 0, 'How often an idle controller writes a no-op record. Must be 0 (never).', {
-    rule: onlyDefault(0, 'idle controllers write no records'),
+  defineConfig('metadata.max.idle.interval.ms', 'int', 0, 'How often an idle controller writes a no-op record. No effect: it never does.', {
+    rule: atLeast(0),
+    substitution: alwaysDefault('an idle controller writes no records'),
+    ...withoutEffect,
   }),
   defineConfig(
     'auto.leader.rebalance.enable',
@@ -392,7 +412,7 @@ const clusterConfigs: readonly ConfigDefinition[] = [
     'long',
     10_000,
     'Time after which a lagging follower is removed from the ISR, in milliseconds. The default in Apache Kafka is 30000.',
-    { rule: atLeast(1) },
+    { substitution: positiveIn() },
   ),
   defineConfig('replica.fetch.max.bytes', 'int', 1_048_576, 'Maximum bytes per partition in a fetch request of a follower.', {
     rule: atLeast(0),
@@ -402,7 +422,7 @@ const clusterConfigs: readonly ConfigDefinition[] = [
     'int',
     30_000,
     'Maximum time that a follower waits for the next bytes from its leader. The first attempt waits 2 s, and each retry twice as long.',
-    { rule: atLeast(1) },
+    { substitution: positiveIn() },
   ),
   defineConfig('replica.fetch.response.max.bytes', 'int', 10_485_760, 'Maximum bytes of all partitions in a fetch request of a follower.', {
     rule: atLeast(0),
@@ -413,7 +433,7 @@ const clusterConfigs: readonly ConfigDefinition[] = [
     500,
     'Maximum time that a leader waits for new records before it responds to a follower, in milliseconds.',
     {
-      rule: atLeast(1),
+      substitution: nearestIn(1),
     },
   ),
   defineConfig(
@@ -443,7 +463,8 @@ const clusterConfigs: readonly ConfigDefinition[] = [
     100,
     'Backoff of a follower after a failed fetch, in milliseconds. The default in Apache Kafka is 1000.',
     {
-      rule: atLeast(1),
+      rule: atLeast(0),
+      substitution: nearestIn(1),
     },
   ),
   defineConfig(
@@ -451,21 +472,27 @@ const clusterConfigs: readonly ConfigDefinition[] = [
     'class',
     null,
     'With org.apache.kafka.common.replica.RackAwareReplicaSelector, consumers that set client.rack read from an in-sync replica in their rack. By default they read from the leader.',
-    { rule: oneOf('', 'org.apache.kafka.common.replica.LeaderSelector', 'org.apache.kafka.common.replica.RackAwareReplicaSelector') },
+    {
+      substitution: {
+        reason: 'Java classes are not supported, so consumers read from the leader',
+        apply: (value) => (builtInSelector.test(String(value)) ? value : undefined),
+      },
+    },
   ),
 ];
 
 /** Configs of client connections and requests. */
-const requestConfigs: readonly ConfigDefinition[] = [
+const requestConfigs = [
   defineConfig('socket.request.max.bytes', 'int', 104_857_600, 'Maximum size of a request, up to 100 MiB.', {
-    rule: between(1, 104_857_600),
+    rule: atLeast(1),
+    substitution: nearestIn(1, 104_857_600),
   }),
   defineConfig(
     'telemetry.max.bytes',
     'int',
     1_048_576,
     'Maximum size of the metrics that a client pushes in one request, before and after decompression.',
-    { rule: between(1, 104_857_600) },
+    { rule: atLeast(1), substitution: nearestIn(1, 104_857_600) },
   ),
   defineConfig(
     'memory.max.bytes',
@@ -479,11 +506,17 @@ const requestConfigs: readonly ConfigDefinition[] = [
     'long',
     -1,
     'Memory for requests and responses of all clients together. While it is used up, large requests wait. Default (-1): (memory.max.bytes - 128 MiB) / 4, from 16 to 256 MiB.',
-    { rule: anyRule(atLeast(8_388_608), onlyDefault(-1, 'derived from memory.max.bytes')) },
+    { substitution: positiveIn(8_388_608) },
   ),
   defineConfig('fetch.max.bytes', 'int', 57_671_680, 'Maximum bytes of records in a fetch response.', { rule: atLeast(1024) }),
   defineConfig('max.incremental.fetch.session.cache.slots', 'int', 1000, 'Maximum number of fetch sessions.', { rule: atLeast(0) }),
-  defineConfig('connections.max.idle.ms', 'long', 600_000, 'Time after which an idle connection is closed, in milliseconds.'),
+  defineConfig(
+    'connections.max.idle.ms',
+    'long',
+    600_000,
+    'Time after which an idle connection is closed, in milliseconds; -1 means never.',
+    { substitution: { reason: 'connections in use must stay open', apply: (value) => (value === 0n ? 1 : value) } },
+  ),
   defineConfig(
     'max.connections',
     'int',
@@ -503,9 +536,19 @@ const requestConfigs: readonly ConfigDefinition[] = [
     'list',
     '',
     'Overrides max.connections.per.ip for individual IP addresses, as in 10.0.0.1:100,10.0.0.2:200.',
-    { rule: matchingPattern(/^[\da-fA-F.:]+:\d{1,9}$/, 'a list of address:number with IP addresses'), ...dynamicConfig },
+    {
+      // Ignoring a host name with the number 0 would lift a ban.
+      rule: matchingPattern(
+        /^([\d.]+|\S*:\S*)\s*:\s*\d{1,10}$|^[\w.-]+\s*:\s*[1-9]\d{0,9}$/,
+        'a list of address:number, with an IP address if the number is 0',
+      ),
+      substitution: onlyElements((entry) => /^([\d.]+|\S*:\S*)\s*:/.test(entry), 'host names are not looked up, so give IP addresses'),
+      ...dynamicConfig,
+    },
   ),
-  defineConfig('request.timeout.ms', 'int', 30_000, 'Timeout of requests to other brokers, in milliseconds.', { rule: atLeast(1) }),
+  defineConfig('request.timeout.ms', 'int', 30_000, 'Timeout of requests to other brokers, in milliseconds.', {
+    substitution: positiveIn(),
+  }),
   defineConfig(
     'socket.send.buffer.bytes',
     'int',
@@ -538,7 +581,7 @@ const requestConfigs: readonly ConfigDefinition[] = [
 ];
 
 /** Configs of the HTTP API, which Apache Kafka does not have. */
-const httpConfigs: readonly ConfigDefinition[] = [
+const httpConfigs = [
   defineConfig('cluster.name', 'string', '', 'Name of the cluster in the web console, such as production. Give all brokers the same name.'),
   defineConfig(
     'http.allowed.hosts',
@@ -593,14 +636,9 @@ const httpConfigs: readonly ConfigDefinition[] = [
   ),
 ];
 
-/**
- * All broker configs, with Kafka's names and types. Some configs have no effect, and exist only because clients and tools read them. Some
- * defaults differ from Kafka's.
- */
-export const brokerConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName([
+const definitions = [
   ...identityConfigs,
   ...topicCreationConfigs,
-  ...defaultsOfTopicConfigs,
   ...timeConfigs,
   ...logConfigs,
   ...clusterConfigs,
@@ -612,10 +650,18 @@ export const brokerConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName(
   ...httpConfigs,
   ...authorizerConfigs,
   ...coordinatorConfigs,
-  ...refusedConfigs,
+  ...fixedConfigs,
   ...shareConfigs,
   ...streamsConfigs,
-  ...groupLimitConfigs,
   ...saslConfigs,
   ...tlsConfigs,
-]);
+];
+
+/**
+ * All broker configs, with Kafka's names and types. Some configs have no effect, and exist only because clients and tools read them. Some
+ * defaults differ from Kafka's.
+ */
+export const brokerConfigs = indexByName([...definitions, ...defaultsOfTopicConfigs, ...groupLimitConfigs]);
+
+/** The type of each broker config, by name. The defaults of topics and most limits of groups are read through their configs. */
+export type BrokerValues = ValuesOf<typeof definitions> & { readonly 'group.share.max.record.lock.duration.ms': number };

@@ -1,10 +1,10 @@
-import { atLeast, type ConfigDefinition, defineConfig } from './definition.ts';
+import { atLeast, defineConfig } from './definition.ts';
 
 /** The config in which the controller stores the `Ownership` of the bucket. */
 export const bucketOwnershipConfig = 'bucket.ownership';
 
 /** The settings of the backup to a bucket. Apache Kafka has none of them. */
-export const bucketConfigs: readonly ConfigDefinition[] = [
+export const bucketConfigs = [
   defineConfig(
     'bucket.upload.interval.ms',
     'int',
@@ -57,12 +57,12 @@ export const bucketConfigs: readonly ConfigDefinition[] = [
 ];
 
 /** The broker settings of tiered storage that have an effect here. */
-export const tieredStorageConfigs: readonly ConfigDefinition[] = [
+export const tieredStorageConfigs = [
   defineConfig(
     'remote.log.storage.system.enable',
     'boolean',
     false,
-    'Whether topics may set remote.storage.enable. With --bucket, the default is true. Without it, the value must be false.',
+    'Whether topics may set remote.storage.enable. With --bucket, the default is true. Without it, the value is always false.',
   ),
   defineConfig(
     'remote.log.manager.task.interval.ms',

@@ -1,5 +1,5 @@
 import { compileNamePattern } from '../name-pattern.ts';
-import { between, type ConfigDefinition, type ConfigRule, defineConfig, indexByName } from './definition.ts';
+import { between, type ConfigRule, defineConfig, indexByName, type ValuesOf } from './definition.ts';
 
 const clientAttributes = [
   'client_instance_id',
@@ -33,8 +33,7 @@ const listOfSelectors: ConfigRule = {
   accepts: (value) => Array.isArray(value) && value.every((text) => parseClientSelector(text) !== undefined),
 };
 
-/** Configs of client metrics subscriptions (KIP-714). */
-export const clientMetricsConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName([
+const definitions = [
   defineConfig(
     'interval.ms',
     'int',
@@ -52,4 +51,10 @@ export const clientMetricsConfigs: ReadonlyMap<string, ConfigDefinition> = index
     { rule: listOfSelectors },
   ),
   defineConfig('metrics', 'list', '', 'Prefixes of the metrics that clients push, or * for all. Default: none.'),
-]);
+];
+
+/** Configs of client metrics subscriptions (KIP-714). */
+export const clientMetricsConfigs = indexByName(definitions);
+
+/** The type of each config of a subscription, by name. */
+export type ClientMetricsValues = ValuesOf<typeof definitions>;

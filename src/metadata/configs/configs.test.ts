@@ -210,16 +210,16 @@ test('a topic config takes precedence over configs set for this broker, for all 
 
   const values = places.map((_, index) => configs.topic(createImageWithConfigs(...places.slice(index)), 'orders', 'retention.ms'));
 
-  expect(values).toEqual(['1', '2', '3']);
-  expect(configs.topic(emptyImage, 'orders', 'retention.ms')).toBe('60000');
-  expect(createEffectiveConfigs({ 'log.retention.hours': '2' }).topic(emptyImage, 'orders', 'retention.ms')).toBe('7200000');
-  expect(createEffectiveConfigs().topic(emptyImage, 'orders', 'retention.ms')).toBe('604800000');
-  expect(createEffectiveConfigs({ 'log.retention.hours': '-1' }).topic(emptyImage, 'orders', 'retention.ms')).toBe('-1');
+  expect(values).toEqual([1, 2, 3]);
+  expect(configs.topic(emptyImage, 'orders', 'retention.ms')).toBe(60000);
+  expect(createEffectiveConfigs({ 'log.retention.hours': '2' }).topic(emptyImage, 'orders', 'retention.ms')).toBe(7200000);
+  expect(createEffectiveConfigs().topic(emptyImage, 'orders', 'retention.ms')).toBe(604800000);
+  expect(createEffectiveConfigs({ 'log.retention.hours': '-1' }).topic(emptyImage, 'orders', 'retention.ms')).toBe(-1);
 });
 
 test('configs that are set for another broker have no effect on this broker', () => {
   expect(createEffectiveConfigs().topic(createImageWithConfigs(['broker', '2', 'log.retention.ms', '5']), 'orders', 'retention.ms')).toBe(
-    '604800000',
+    604800000,
   );
 });
 
@@ -307,5 +307,5 @@ test.each([
 ])('the boolean broker config value "%s" is read as %s', (value, expected) => {
   const name = 'controller.quorum.formation.require.all';
 
-  expect(createEffectiveConfigs({ [name]: value }).brokerBoolean(emptyImage, name)).toBe(expected);
+  expect(createEffectiveConfigs({ [name]: value }).broker(emptyImage, name)).toBe(expected);
 });

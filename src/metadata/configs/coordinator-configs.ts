@@ -1,9 +1,9 @@
-import { atLeast, type ConfigDefinition, defineConfig, listOfWords, oneOf } from './definition.ts';
+import { atLeast, defineConfig, listOfWords, nearestIn, oneOfInAnyCase, onlyElements, positiveIn } from './definition.ts';
 
 const withoutEffect = { effect: 'inert' } as const;
 
 /** Configs of consumer groups and transactions. */
-export const coordinatorConfigs: readonly ConfigDefinition[] = [
+export const coordinatorConfigs = [
   defineConfig('offsets.topic.num.partitions', 'int', 50, 'Number of partitions of __consumer_offsets.', {
     rule: atLeast(1),
   }),
@@ -43,17 +43,21 @@ export const coordinatorConfigs: readonly ConfigDefinition[] = [
       rule: atLeast(1),
     },
   ),
-  defineConfig('offset.metadata.max.bytes', 'int', 4096, 'Maximum size of the metadata of a committed offset.', { rule: atLeast(0) }),
+  defineConfig('offset.metadata.max.bytes', 'int', 4096, 'Maximum size of the metadata of a committed offset.', {
+    substitution: nearestIn(0),
+  }),
   defineConfig(
     'group.initial.rebalance.delay.ms',
     'int',
     0,
     'How long the first rebalance of a group waits for more members, in milliseconds. The default in Apache Kafka is 3000.',
-    { rule: atLeast(0) },
+    { substitution: nearestIn(0) },
   ),
-  defineConfig('group.min.session.timeout.ms', 'int', 6000, 'Minimum session timeout of members of a classic group.', { rule: atLeast(1) }),
+  defineConfig('group.min.session.timeout.ms', 'int', 6000, 'Minimum session timeout of members of a classic group.', {
+    substitution: nearestIn(0),
+  }),
   defineConfig('group.max.session.timeout.ms', 'int', 1_800_000, 'Maximum session timeout of members of a classic group.', {
-    rule: atLeast(1),
+    substitution: positiveIn(),
   }),
   defineConfig('group.max.size', 'int', 2_147_483_647, 'Maximum number of members of a classic group.', { rule: atLeast(1) }),
   defineConfig('transaction.state.log.num.partitions', 'int', 50, 'Number of partitions of __transaction_state.', {
@@ -105,10 +109,10 @@ export const coordinatorConfigs: readonly ConfigDefinition[] = [
   defineConfig(
     'group.coordinator.rebalance.protocols',
     'list',
-    'classic,consumer',
-    'Enabled group protocols. No effect: classic and consumer are always enabled.',
+    'classic,consumer,streams',
+    'Enabled group protocols. No effect: all are always enabled.',
     {
-      rule: listOfWords('classic', 'consumer'),
+      rule: listOfWords('classic', 'consumer', 'share', 'streams'),
       ...withoutEffect,
     },
   ),
@@ -144,7 +148,7 @@ export const coordinatorConfigs: readonly ConfigDefinition[] = [
     'uniform,range',
     'Enabled assignors for consumer groups. No effect: uniform and range are always enabled.',
     {
-      rule: listOfWords('uniform', 'range'),
+      substitution: onlyElements((name) => /^(uniform|range|org\.apache\.kafka\..+)$/.test(name), 'Java assignors are not supported'),
       ...withoutEffect,
     },
   ),
@@ -153,6 +157,6 @@ export const coordinatorConfigs: readonly ConfigDefinition[] = [
     'string',
     'bidirectional',
     'Whether an active classic group can be converted to a consumer group (upgrade), and back (downgrade).',
-    { rule: oneOf('disabled', 'downgrade', 'upgrade', 'bidirectional') },
+    { rule: oneOfInAnyCase('disabled', 'downgrade', 'upgrade', 'bidirectional') },
   ),
 ];

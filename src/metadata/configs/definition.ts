@@ -15,12 +15,27 @@ export const configTypeCodes: Readonly<Record<ConfigType, number>> = {
   password: 9,
 };
 
-/** Validation rule for a config value, in addition to its type. `text` completes the error message "must be ...". */
-export interface ConfigRule {
+/**
+ * Validation rule for a config value, in addition to its type. `text` completes the error message "must be ...". It refuses what Apache
+ * Kafka refuses, and otherwise only what endangers data or access. Other unsupported values get a {@link Substitution}.
+ */
+export interface ConfigRule<Word extends string = string> {
   readonly text: string;
   /** True if only the default is valid, because the broker does not support any other value. */
   readonly isFixed?: true;
+  /** The only values of a config that is a choice. */
+  readonly words?: readonly Word[];
   accepts(value: ConfigValue): boolean;
+}
+
+/**
+ * Replaces a valid value that this broker does not support, with a warning. The replacement must not weaken security, durability or
+ * retention.
+ */
+export interface Substitution {
+  readonly reason: string;
+  /** Returns the value to use, which is usually the given one. Returns undefined to use the default. */
+  apply(value: ConfigValue): ConfigValue | undefined;
 }
 
 /** A parsed config value: a number for int, short and double, a bigint for long, an array for list. */
@@ -35,52 +50,77 @@ export const maxLong = 9_223_372_036_854_775_807n;
  */
 export type ConfigEffect = 'acts' | 'inert';
 
-export interface ConfigDefinition {
-  readonly name: string;
+export interface ConfigDefinition<Name extends string = string, Value = unknown, Synonym extends string = string> {
+  readonly name: Name;
+  /** The type that readers get. It exists only for the compiler. */
+  readonly types?: { readonly value: Value };
   readonly type: ConfigType;
   /** Default value as text; null if there is none. */
   readonly default: string | null;
   readonly rule: ConfigRule | undefined;
+  readonly substitution: Substitution | undefined;
   readonly effect: ConfigEffect;
   /** Description in DescribeConfigs responses and in the reference documentation. */
   readonly doc: string;
   /** True for broker configs that can be changed while the broker runs. */
   readonly dynamic: boolean;
   /** Broker configs that set the default of this topic or group config, in order of precedence. */
-  readonly synonyms: readonly BrokerConfigSynonym[];
+  readonly synonyms: readonly BrokerConfigSynonym<Synonym>[];
 }
 
-export interface BrokerConfigSynonym {
-  readonly broker: string;
+export interface BrokerConfigSynonym<Name extends string = string> {
+  readonly broker: Name;
   /** Factor that converts the broker config to the unit of this config, such as 3,600,000 for hours to milliseconds. */
   readonly factor: number;
 }
 
-interface ConfigOptions {
-  readonly rule?: ConfigRule;
+interface ConfigOptions<Word extends string, Synonym extends string> {
+  readonly rule?: ConfigRule<Word>;
+  readonly substitution?: Substitution;
   readonly effect?: ConfigEffect;
   readonly dynamic?: boolean;
-  readonly synonyms?: readonly (string | BrokerConfigSynonym)[];
+  readonly synonyms?: readonly (Synonym | BrokerConfigSynonym<Synonym>)[];
 }
 
-export function defineConfig(
-  name: string,
-  type: ConfigType,
-  defaultValue: string | number | bigint | boolean | null,
+/** What readers get for a config type. A `long` is limited to the safe integers. */
+type ValueOfType<Type extends ConfigType, Word> = Type extends 'boolean'
+  ? boolean
+  : Type extends 'int' | 'short' | 'long' | 'double'
+    ? number
+    : Type extends 'list'
+      ? readonly string[]
+      : Word;
+
+export function defineConfig<
+  Name extends string,
+  Type extends ConfigType,
+  Default extends string | number | bigint | boolean | null,
+  Word extends string = string,
+  Synonym extends string = never,
+>(
+  name: Name,
+  type: Type,
+  defaultValue: Default,
   doc: string,
-  options: ConfigOptions = {},
-): ConfigDefinition {
+  options: ConfigOptions<Word, Synonym> = {},
+): ConfigDefinition<Name, ValueOfType<Type, Word> | (Default extends null ? undefined : never), Synonym> {
   return {
     name,
     type,
     default: defaultValue === null ? null : String(defaultValue),
     rule: options.rule,
+    substitution: options.substitution,
     effect: options.effect ?? 'acts',
     doc,
     dynamic: options.dynamic ?? false,
     synonyms: (options.synonyms ?? []).map((synonym) => (typeof synonym === 'string' ? { broker: synonym, factor: 1 } : synonym)),
   };
 }
+
+/** The types of the values in a list of definitions, by name. */
+export type ValuesOf<Definitions extends readonly ConfigDefinition[]> = {
+  readonly [Definition in Definitions[number] as Definition['name']]: NonNullable<Definition['types']>['value'];
+};
 
 /** Indexes config definitions by name. @throws if two definitions have the same name */
 export function indexByName(definitions: readonly ConfigDefinition[]): ReadonlyMap<string, ConfigDefinition> {
@@ -97,8 +137,14 @@ export function between(minimum: number, maximum: number): ConfigRule {
   return { text: `from ${minimum} to ${maximum}`, accepts: (value) => isNumericValue(value) && value >= minimum && value <= maximum };
 }
 
-export function oneOf(...words: readonly string[]): ConfigRule {
-  return { text: `one of ${words.join(', ')}`, accepts: (value) => typeof value === 'string' && words.includes(value) };
+export function oneOf<const Word extends string>(...words: readonly Word[]): ConfigRule<Word> {
+  return { text: `one of ${words.join(', ')}`, words, accepts: (value) => words.some((word) => word === value) };
+}
+
+/** Like {@link oneOf}, for words in lower case that may be written in any case. */
+export function oneOfInAnyCase<const Word extends string>(...words: readonly Word[]): ConfigRule<Word> {
+  const rule = oneOf(...words);
+  return { ...rule, accepts: (value) => rule.accepts(String(value).toLowerCase()) };
 }
 
 /** Accepts lists that contain only these words. Empty lists and duplicates are valid, as in Kafka. */
@@ -126,6 +172,30 @@ export function matchingPattern(pattern: RegExp, text: string): ConfigRule {
 
 export function anyRule(...rules: readonly ConfigRule[]): ConfigRule {
   return { text: rules.map((rule) => rule.text).join(' or '), accepts: (value) => rules.some((rule) => rule.accepts(value)) };
+}
+
+/** Replaces a number outside this range with the nearest one inside. */
+export function nearestIn(minimum: number, maximum = Number.POSITIVE_INFINITY): Substitution {
+  return {
+    reason: `this broker supports values from ${minimum}${maximum < Number.POSITIVE_INFINITY ? ` to ${maximum}` : ''}`,
+    apply: (value) => (Number(value) < minimum ? minimum : Number(value) > maximum ? maximum : value),
+  };
+}
+
+/** Like {@link nearestIn}, but replaces 0 and negative numbers with the default. They mean "not set", and a timeout of 1 ms would not work. */
+export function positiveIn(minimum = 1, maximum?: number): Substitution {
+  const { reason, apply } = nearestIn(minimum, maximum);
+  return { reason, apply: (value) => (Number(value) > 0 ? apply(value) : undefined) };
+}
+
+/** Replaces every value with the default. */
+export function alwaysDefault(reason: string): Substitution {
+  return { reason, apply: () => undefined };
+}
+
+/** Omits the unsupported elements of a list. */
+export function onlyElements(isSupported: (element: string) => boolean, reason: string): Substitution {
+  return { reason, apply: (value) => (value as readonly string[]).filter(isSupported) };
 }
 
 function isNumericValue(value: ConfigValue): value is number | bigint {

@@ -1,21 +1,39 @@
+import { getOrInsert } from '#platform';
 import type { LogConfig } from '#storage';
 import { type ConfigResource, emptyImage, type MetadataImage, replicationFactorOf } from '../image/image.ts';
-import { brokerConfigs } from './broker-configs.ts';
+import { type BrokerValues, brokerConfigs } from './broker-configs.ts';
 import { type BrokerConfigSynonym, type ConfigDefinition, type ConfigType, defineConfig } from './definition.ts';
-import { groupConfigs } from './group-configs.ts';
-import { clampToGroupLimits } from './group-limits.ts';
-import { parseConfigValue, validateConfigValue } from './parse.ts';
+import { type GroupValues, groupConfigs } from './group-configs.ts';
+import { checkGroupLimits, clampToGroupLimits } from './group-limits.ts';
+import { effectiveValueOf, parseConfigValue, readValue, substituteText } from './parse.ts';
+import { type ConfigName, configTable, readOwnConfig } from './read.ts';
 import { sameAsTotalRetention } from './tiering-rules.ts';
-import { restoreInProgress, topicConfigs, topicConfigsHiddenIfUnset } from './topic-configs.ts';
-import { configTable, findConfigDefinition } from './validate.ts';
+import { restoreInProgress, type TopicValues, topicConfigs, topicConfigsHiddenIfUnset } from './topic-configs.ts';
+import { findConfigDefinition } from './validate.ts';
 
 /** Broker configs whose default value is calculated by {@link defaultReplicationFactor}. */
-const replicationFactorConfigs = new Set([
+const replicationFactorConfigs = [
   'default.replication.factor',
   'offsets.topic.replication.factor',
   'transaction.state.log.replication.factor',
   'share.coordinator.state.topic.replication.factor',
-]);
+] as const;
+
+/** In a cluster, the replication factors always have a value. */
+type EffectiveBrokerValues = BrokerValues & Record<(typeof replicationFactorConfigs)[number], number>;
+
+/** Reads the configs of one resource. */
+export type ConfigReader<Values> = <Name extends keyof Values & string>(name: Name) => Values[Name];
+
+/** The configs of one listener: `listener.name.internal.ssl.client.auth` overrides `ssl.client.auth` for the listener INTERNAL. */
+export interface ListenerConfigs {
+  /** @param mechanism a SASL mechanism, whose own value comes first */
+  get<Name extends keyof BrokerValues>(name: Name, mechanism?: string): BrokerValues[Name];
+  /** The value that is set for this listener itself. */
+  own<Name extends keyof BrokerValues>(name: Name): BrokerValues[Name] | undefined;
+  /** The trimmed text, for code that also reads the settings of clients. */
+  text(name: string, mechanism?: string): string | undefined;
+}
 
 /** Where the value of a config was set, in order of precedence. */
 export type ConfigSource = 'topic' | 'group' | 'client-metrics' | 'dynamic-broker' | 'dynamic-default-broker' | 'static' | 'default';
@@ -63,7 +81,7 @@ export interface EffectiveConfigsOptions {
 export class EffectiveConfigs {
   readonly nodeId: number;
   readonly #properties: ReadonlyMap<string, string>;
-  readonly #staticBrokerNumbers = new Map<string, number>();
+  readonly #staticValues = new Map<string, unknown>();
   /** Parsed log configs by topic name, for the latest metadata image. Cached, because all partitions of a topic have the same configs. */
   #logConfigs: { readonly image: MetadataImage; readonly byTopic: Map<string, LogConfig> } | undefined;
 
@@ -72,43 +90,43 @@ export class EffectiveConfigs {
     this.#properties = options.properties ?? new Map();
   }
 
-  /** The value of a broker config on this broker; null if the config has no value. An unknown config has no default. */
-  broker(image: MetadataImage, name: string): string | null {
-    return this.brokerConfigFallbacks(image, name, String(this.nodeId))[0]?.value ?? null;
+  /** The value of a broker config on this broker. */
+  broker<Name extends keyof BrokerValues>(image: MetadataImage, name: Name): EffectiveBrokerValues[Name] {
+    return firstValue(brokerConfigs.get(name)!, this.brokerConfigFallbacks(image, name));
+  }
+
+  /** {@link broker} for several configs. */
+  ofBroker(image: MetadataImage): ConfigReader<EffectiveBrokerValues> {
+    return (name) => this.broker(image, name);
+  }
+
+  /** @param image needed only for configs that can change while the broker runs */
+  ofListener(listenerName: string, image = emptyImage): ListenerConfigs {
+    const own = (name: string) => this.brokerConfigFallbacks(image, `listener.name.${listenerName.toLowerCase()}.${name}`);
+    const all = (name: string, mechanism?: string): ConfigWithSource[] => [
+      ...(mechanism === undefined ? [] : all(`${mechanism.toLowerCase()}.${name}`)),
+      ...own(name),
+      ...this.brokerConfigFallbacks(image, name),
+    ];
+    return {
+      get: (name, mechanism) => firstValue(brokerConfigs.get(name)!, all(name, mechanism)),
+      own: (name) => firstValue(brokerConfigs.get(name)!, own(name)),
+      text: (name, mechanism) => all(name, mechanism)[0]?.value?.trim(),
+    };
   }
 
   /**
-   * The value of a broker config for one listener: `listener.name.internal.ssl.client.auth` overrides `ssl.client.auth` for the listener
-   * INTERNAL.
+   * The value of a topic config. If the topic does not exist, returns the value that a new topic would have.
+   * @param own the configs that are set for the topic, if a request is about to change them
    */
-  listener(image: MetadataImage, listenerName: string, name: string): string | null {
-    return this.broker(image, `listener.name.${listenerName.toLowerCase()}.${name}`) ?? this.broker(image, name);
-  }
-
-  /** The value of a boolean broker config on this broker. */
-  brokerBoolean(image: MetadataImage, name: string): boolean {
-    return this.broker(image, name)?.trim().toLowerCase() === 'true';
-  }
-
-  /** The value of a numeric broker config on this broker. */
-  brokerNumber(image: MetadataImage, name: string): number {
-    return firstNumber(brokerConfigs.get(name), this.brokerConfigFallbacks(image, name, String(this.nodeId)));
-  }
-
-  /** The value of a topic config. If the topic does not exist, returns the value that a new topic would have. */
-  topic(image: MetadataImage, topic: string, name: string): string {
-    const definition = topicConfigs.get(name);
-    if (definition === undefined) throw new Error(`unknown topic config ${name}`);
-    const own = image.configs.of('topic', topic).get(name);
-    return own ?? this.topicFallbacks(image, definition, topic)[0]!.value ?? '';
-  }
-
-  /** The value of a numeric topic config, limited to the range of safe integers. */
-  topicNumber(image: MetadataImage, topic: string, name: string): number {
-    const definition = topicConfigs.get(name);
-    if (definition === undefined) throw new Error(`unknown topic config ${name}`);
-    const own = parseNumber(definition, image.configs.of('topic', topic).get(name));
-    return own ?? firstNumber(definition, this.topicFallbacks(image, definition, topic));
+  topic<Name extends keyof TopicValues>(
+    image: MetadataImage,
+    topic: string,
+    name: Name,
+    own = image.configs.of('topic', topic),
+  ): TopicValues[Name] {
+    const definition = topicConfigs.get(name)!;
+    return readOwnConfig('topic', own, name) ?? firstValue(definition, this.topicFallbacks(image, definition, topic));
   }
 
   /**
@@ -124,43 +142,51 @@ export class EffectiveConfigs {
   /** The effective min.insync.replicas of a topic with this replication factor. See {@link minInsyncReplicas}. */
   minInsyncReplicasWith(image: MetadataImage, topic: string, replicationFactor: number): number {
     const name = 'min.insync.replicas';
-    const text = image.configs.of('topic', topic).get(name) ?? image.configs.of('broker', '').get(name);
-    const wanted = parseNumber(topicConfigs.get(name), text) ?? defaultMinInsyncReplicas(replicationFactor);
+    const wanted =
+      readOwnConfig('topic', image.configs.of('topic', topic), name) ??
+      readOwnConfig('topic', image.configs.of('broker', ''), name) ??
+      defaultMinInsyncReplicas(replicationFactor);
     return Math.max(1, Math.min(wanted, replicationFactor));
   }
 
-  /**
-   * The value of a numeric broker config that cannot change while the broker runs. The value is cached, because some configs are read for
-   * every request.
-   */
-  staticBrokerNumber(name: string): number {
-    let number = this.#staticBrokerNumbers.get(name);
-    if (number === undefined) this.#staticBrokerNumbers.set(name, (number = this.brokerNumber(emptyImage, name)));
-    return number;
+  /** The value of a broker config that cannot change while the broker runs. It is cached, because some are read for every request. */
+  staticBroker<Name extends keyof BrokerValues>(name: Name): BrokerValues[Name] {
+    return this.#staticValue(name) as BrokerValues[Name];
+  }
+
+  #staticValue(name: string): unknown {
+    return getOrInsert(this.#staticValues, name, () => firstValue(brokerConfigs.get(name)!, this.brokerConfigFallbacks(emptyImage, name)));
   }
 
   /** The value that was set for a broker config when the broker started; undefined if none was set. */
-  startProperty(name: string): string | undefined {
+  startProperty(name: ConfigName): string | undefined {
     return this.#properties.get(name);
   }
 
   /** True if this broker has an authorizer, so that ACLs take effect. */
   get hasAuthorizer(): boolean {
-    return (this.startProperty('authorizer.class.name') ?? '') !== '';
+    return this.staticBroker('authorizer.class.name') !== '';
   }
 
-  /** The value of a numeric group config, limited to the minimum and maximum in the broker configs. */
-  groupNumber(image: MetadataImage, group: string, name: string): number {
+  /** The value of a group config. A number is limited to the minimum and maximum in the broker configs. */
+  group<Name extends keyof GroupValues>(image: MetadataImage, group: string, name: Name): GroupValues[Name] {
     const definition = groupConfigs.get(name)!;
-    const own = parseNumber(definition, image.configs.of('group', group).get(name));
-    if (own === undefined) return firstNumber(definition, this.configFallbacks(image, definition));
-    return clampToGroupLimits(name, own, (limit) => this.staticBrokerNumber(limit));
+    const own = readOwnConfig('group', image.configs.of('group', group), name);
+    if (typeof own === 'number') return clampToGroupLimits(name, own, this.#groupLimit) as GroupValues[Name];
+    return own ?? firstValue(definition, this.configFallbacks(image, definition));
   }
 
-  /** The value of a group config that has no broker config as its default. */
-  group(image: MetadataImage, group: string, name: string): string {
-    return image.configs.of('group', group).get(name) ?? groupConfigs.get(name)!.default ?? '';
+  /** {@link group} for several configs. */
+  ofGroup(image: MetadataImage, group: string): ConfigReader<GroupValues> {
+    return (name) => this.group(image, group, name);
   }
+
+  /** Validates the configs of a group against the minimum and maximum in the broker configs. @throws KafkaError INVALID_CONFIG */
+  checkGroupLimits(own: ReadonlyMap<string, string>): void {
+    checkGroupLimits(own, this.#groupLimit);
+  }
+
+  readonly #groupLimit = (name: string) => this.#staticValue(name) as number;
 
   /** Parsed configs for the logs of a topic. The result is cached, because all partitions of the topic use the same configs. */
   logConfig(image: MetadataImage, topic: string): LogConfig {
@@ -173,50 +199,49 @@ export class EffectiveConfigs {
     return config;
   }
 
-  /** Like {@link topicNumber}, but exact above 2^53. */
-  #topicBigInt(image: MetadataImage, topic: string, name: string): bigint {
-    const value = parseConfigValue('long', this.topic(image, topic, name));
-    return typeof value === 'bigint' ? value : BigInt(this.topicNumber(image, topic, name));
+  /** Like {@link topic}, but exact above 2^53. */
+  #topicBigInt(image: MetadataImage, topic: string, name: `message.timestamp.${'before' | 'after'}.max.ms`): bigint {
+    const definition = topicConfigs.get(name)!;
+    const text = image.configs.of('topic', topic).get(name) ?? this.configFallbacks(image, definition)[0]!.value!;
+    return (effectiveValueOf(definition, text) as bigint | undefined) ?? BigInt(this.topic(image, topic, name));
   }
 
   #readLogConfig(image: MetadataImage, topic: string): LogConfig {
-    const text = (name: string) => this.topic(image, topic, name).trim();
-    const number = (name: string) => this.topicNumber(image, topic, name);
-    const choice = (name: string) => validOrDefault(topicConfigs.get(name)!, text(name));
-    const local = (name: string, totalName: string) => {
-      const value = text('remote.log.copy.disable').toLowerCase() === 'true' ? sameAsTotalRetention : number(name);
-      return value === sameAsTotalRetention ? number(totalName) : value;
+    const read: ConfigReader<TopicValues> = (name) => this.topic(image, topic, name);
+    const local = <Total extends 'retention.ms' | 'retention.bytes'>(name: `local.${Total}`, total: Total) => {
+      const value = read('remote.log.copy.disable') ? sameAsTotalRetention : read(name);
+      return value === sameAsTotalRetention ? read(total) : value;
     };
-    const restoreId = text(restoreInProgress);
-    const compressionType = choice('compression.type') as LogConfig['compressionType'];
+    const restoreId = read(restoreInProgress);
+    const compressionType = read('compression.type');
     return {
-      segmentBytes: number('segment.bytes'),
-      segmentMs: number('segment.ms'),
-      segmentJitterMs: number('segment.jitter.ms'),
-      segmentIndexBytes: number('segment.index.bytes'),
-      indexIntervalBytes: number('index.interval.bytes'),
-      retentionMs: number('retention.ms'),
-      retentionBytes: number('retention.bytes'),
+      segmentBytes: read('segment.bytes'),
+      segmentMs: read('segment.ms'),
+      segmentJitterMs: read('segment.jitter.ms'),
+      segmentIndexBytes: read('segment.index.bytes'),
+      indexIntervalBytes: read('index.interval.bytes'),
+      retentionMs: read('retention.ms'),
+      retentionBytes: read('retention.bytes'),
       localRetentionMs: local('local.retention.ms', 'retention.ms'),
       localRetentionBytes: local('local.retention.bytes', 'retention.bytes'),
-      cleanupPolicy: parseList(text('cleanup.policy')) as LogConfig['cleanupPolicy'],
-      deleteRetentionMs: number('delete.retention.ms'),
-      minCompactionLagMs: number('min.compaction.lag.ms'),
-      maxCompactionLagMs: number('max.compaction.lag.ms'),
-      minCleanableDirtyRatio: number('min.cleanable.dirty.ratio'),
-      maxMessageBytes: number('max.message.bytes'),
-      maxDecompressedMessageBytes: number('max.decompressed.message.bytes'),
-      messageTimestampType: choice('message.timestamp.type') as LogConfig['messageTimestampType'],
+      cleanupPolicy: read('cleanup.policy') as LogConfig['cleanupPolicy'],
+      deleteRetentionMs: read('delete.retention.ms'),
+      minCompactionLagMs: read('min.compaction.lag.ms'),
+      maxCompactionLagMs: read('max.compaction.lag.ms'),
+      minCleanableDirtyRatio: read('min.cleanable.dirty.ratio'),
+      maxMessageBytes: read('max.message.bytes'),
+      maxDecompressedMessageBytes: read('max.decompressed.message.bytes'),
+      messageTimestampType: read('message.timestamp.type'),
       messageTimestampBeforeMaxMs: this.#topicBigInt(image, topic, 'message.timestamp.before.max.ms'),
       messageTimestampAfterMaxMs: this.#topicBigInt(image, topic, 'message.timestamp.after.max.ms'),
       compressionType,
       compressionLevel:
         compressionType === 'gzip' || compressionType === 'zstd'
-          ? toCompressionLevel(number(compressionType === 'gzip' ? 'compression.gzip.level' : 'compression.zstd.level'), compressionType)
+          ? toCompressionLevel(read(compressionType === 'gzip' ? 'compression.gzip.level' : 'compression.zstd.level'), compressionType)
           : undefined,
-      fileDeleteDelayMs: number('file.delete.delay.ms'),
-      producerIdExpirationMs: this.brokerNumber(image, 'producer.id.expiration.ms'),
-      flush: text('flush.mode') as LogConfig['flush'],
+      fileDeleteDelayMs: read('file.delete.delay.ms'),
+      producerIdExpirationMs: this.broker(image, 'producer.id.expiration.ms'),
+      flush: read('flush.mode'),
       // A restore uses DeleteRecords to set the log start offset, which needs the policy "delete".
       ...(restoreId !== '' && { restoreId, cleanupPolicy: ['delete'], retentionMs: -1, retentionBytes: -1 }),
     };
@@ -290,16 +315,19 @@ export class EffectiveConfigs {
   }
 
   synonymFallbacks(image: MetadataImage, synonym: BrokerConfigSynonym, definition: ConfigDefinition): ConfigWithSource[] {
-    return this.brokerConfigFallbacks(image, synonym.broker, String(this.nodeId)).map((place) => ({
+    return this.brokerConfigFallbacks(image, synonym.broker).map((place) => ({
       ...place,
       value: convertToMilliseconds(definition, place.value, synonym.factor),
     }));
   }
 
-  brokerConfigFallbacks(image: MetadataImage, name: string, brokerId: string): ConfigWithSource[] {
+  brokerConfigFallbacks(image: MetadataImage, name: string, brokerId = String(this.nodeId)): ConfigWithSource[] {
     const places: ConfigWithSource[] = [];
-    const add = (value: string | null | undefined, source: ConfigSource) => {
-      if (value !== undefined && value !== null) places.push({ name, value, source });
+    const definition = findConfigDefinition('broker', name);
+    const add = (text: string | null | undefined, source: ConfigSource) => {
+      if (text === undefined || text === null) return;
+      const value = definition === undefined ? text : substituteText(definition, text);
+      if (value !== undefined) places.push({ name, value, source });
     };
     add(image.configs.of('broker', brokerId).get(name), 'dynamic-broker');
     add(image.configs.of('broker', '').get(name), 'dynamic-default-broker');
@@ -329,9 +357,9 @@ function toDescribedConfig(definition: ConfigDefinition, synonyms: readonly Conf
 /** Normalizes a value, so that responses contain `true` for `TRUE`, `a,b` for `a, b`, and numbers without spaces. */
 function normalizeValue(type: ConfigType, value: string | null): string | null {
   if (value === null) return null;
-  if (type === 'boolean') return value.trim().toLowerCase();
   if (type === 'list') return [...new Set(value.split(',').map((part) => part.trim()))].join(',');
-  return type === 'string' ? value : value.trim();
+  // Java formats a double differently.
+  return type === 'double' ? value.trim() : String(parseConfigValue(type, value) ?? value);
 }
 
 /** Lists the configs of a resource type by name, together with the ignored, unknown and hidden configs that are set. */
@@ -349,32 +377,9 @@ function convertToMilliseconds(definition: ConfigDefinition, value: string | nul
   return typeof whole !== 'bigint' ? value : whole < 0n ? '-1' : String(whole * BigInt(factor));
 }
 
-/**
- * Parses the value of a numeric config, and limits it to the range of safe integers. Returns undefined if there is no valid value. The
- * metadata log can contain values that another version has accepted, so an invalid value must not cause an exception.
- */
-function parseNumber(definition: ConfigDefinition | undefined, text: string | null | undefined): number | undefined {
-  const value = definition === undefined || text === null || text === undefined ? undefined : parseConfigValue(definition.type, text);
-  if (typeof value !== 'number' && typeof value !== 'bigint') return undefined;
-  return Math.min(Math.max(Number(value), Number.MIN_SAFE_INTEGER), Number.MAX_SAFE_INTEGER);
-}
-
-/** The first valid value of a numeric config. The last value is the default, which is always valid. */
-function firstNumber(definition: ConfigDefinition | undefined, values: readonly ConfigWithSource[]): number {
-  for (const { value } of values) {
-    const number = parseNumber(definition, value);
-    if (number !== undefined) return number;
-  }
-  throw new Error(`there is no numeric config ${definition?.name}`);
-}
-
-/** Returns the default for a value that another version has accepted, but this version does not know. */
-function validOrDefault(definition: ConfigDefinition, text: string): string {
-  return validateConfigValue(definition, text) === undefined ? text : definition.default!;
-}
-
-function parseList(text: string): readonly string[] {
-  return parseConfigValue('list', text) as readonly string[];
+/** The first valid value of a config. The caller knows its type from the name. */
+function firstValue<Value>(definition: ConfigDefinition, texts: readonly ConfigWithSource[]): Value {
+  return texts.reduce<unknown>((found, { value }) => found ?? readValue(definition, value), undefined) as Value;
 }
 
 function toCompressionLevel(level: number, codec: 'gzip' | 'zstd'): number | undefined {
@@ -399,7 +404,7 @@ function defaultMinInsyncReplicas(replicationFactor: number): number {
 
 /** Default of a broker config that depends on the number of registered brokers. Undefined for configs with a fixed default. */
 function computedBrokerDefault(image: MetadataImage, name: string): string | undefined {
-  if (replicationFactorConfigs.has(name)) return String(defaultReplicationFactor(image));
+  if (replicationFactorConfigs.some((each) => each === name)) return String(defaultReplicationFactor(image));
   if (name === 'min.insync.replicas') return String(defaultMinInsyncReplicas(defaultReplicationFactor(image)));
   return undefined;
 }

@@ -1,4 +1,4 @@
-import { atLeast, type ConfigDefinition, defineConfig, matchingPattern } from './definition.ts';
+import { atLeast, defineConfig, matchingPattern } from './definition.ts';
 
 /** The lowest throttle in bytes per second. With a lower one, no move would ever complete. */
 export const minThrottledRate = 1024;
@@ -7,7 +7,7 @@ const dynamic = true;
 const writtenByController = 'The controller sets and removes this config.';
 
 /** How the controller moves replicas and votes, and the configs in which it stores the goals of an operator. */
-export const goalConfigs: readonly ConfigDefinition[] = [
+export const goalConfigs = [
   defineConfig(
     'auto.replica.rebalance.enable',
     'boolean',

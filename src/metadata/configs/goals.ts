@@ -4,6 +4,7 @@ import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { configResourceCodes, type MetadataImage } from '../image/image.ts';
 import { bucketOwnershipConfig } from './bucket-configs.ts';
 import type { EffectiveConfigs } from './effective-configs.ts';
+import { type ConfigName, readConfig } from './read.ts';
 
 export interface Goals {
   /** The brokers to remove from the cluster. */
@@ -37,19 +38,19 @@ export function readGoals(image: Pick<MetadataImage, 'configs'>): Goals {
   const known = parsedGoals.get(configs);
   if (known !== undefined) return known;
   // Apache Kafka stores unknown configs without checking them, so invalid entries are skipped.
-  const matches = (name: string, pattern: RegExp) =>
+  const matches = (name: ConfigName, pattern: RegExp) =>
     (configs.get(name) ?? '').split(',').flatMap((entry) => {
       const match = pattern.exec(entry.trim());
       return match === null ? [] : [match];
     });
-  const positive = (name: string) => matches(name, /^[1-9]\d*$/).map(([text]) => Number(text))[0];
-  const directories = (name: string) => new Map(matches(name, /^(\d+):(.*)$/).map(([, id, directory]) => [Number(id), directory!]));
+  const positive = (name: ConfigName) => matches(name, /^[1-9]\d*$/).map(([text]) => Number(text))[0];
+  const directories = (name: ConfigName) => new Map(matches(name, /^(\d+):(.*)$/).map(([, id, directory]) => [Number(id), directory!]));
   const goals: Goals = {
     retiring: matches('cluster.goal.retiring.brokers', /^\d+$/).map(([id]) => Number(id)),
     retired: directories('cluster.goal.retired.brokers'),
     removedVoters: directories('cluster.goal.removed.voters'),
     minReplicas: positive('cluster.goal.min.replicas'),
-    balance: matches('cluster.goal.balance', /^true$/i).length > 0,
+    balance: readConfig('broker', configs, 'cluster.goal.balance'),
     replicationFactors: new Map(
       matches('cluster.goal.replication.factors', /^(.+):([1-9]\d*)$/).map(([, id, factor]) => [id!, Number(factor)]),
     ),
@@ -71,7 +72,7 @@ export function isRetired(image: Pick<MetadataImage, 'configs'>, brokerId: numbe
 
 /** Bytes per second that each broker may copy for goals. */
 export function throttledRateOf(image: MetadataImage, configs: EffectiveConfigs): number {
-  return readGoals(image).throttledRate ?? configs.brokerNumber(image, 'replica.move.throttled.rate');
+  return readGoals(image).throttledRate ?? configs.broker(image, 'replica.move.throttled.rate');
 }
 
 /** Creates the records that change goals. The consent to fewer replicas ends with the last retirement, and the throttle with the last goal. */
@@ -99,7 +100,7 @@ export function clusterConfigRecords(image: MetadataImage, name: string, value: 
 /** Creates the records for the first registration of a broker: it is no longer retired, and may start a balance. */
 export function newBrokerGoalRecords(image: MetadataImage, configs: EffectiveConfigs, brokerId: number): MetadataRecord[] {
   const { retired, balance } = readGoals(image);
-  const isAutomatic = configs.brokerBoolean(image, 'auto.replica.rebalance.enable');
+  const isAutomatic = configs.broker(image, 'auto.replica.rebalance.enable');
   return goalRecords(image, {
     retired: new Map([...retired].filter(([id]) => id !== brokerId)),
     balance: balance || (isAutomatic && image.topics.size > 0),

@@ -1,11 +1,10 @@
 import { maxReleaseDelayMs } from '#protocol/apis/share-acknowledge.ts';
-import { atLeast, between, type ConfigDefinition, defineConfig, indexByName, matchingPattern, oneOf } from './definition.ts';
+import { atLeast, between, defineConfig, indexByName, matchingPattern, oneOf, type ValuesOf } from './definition.ts';
 
 const noEffectYet = 'No effect in this version.';
 const withoutEffect = { effect: 'inert' } as const;
 
-/** All group configs of Kafka 4.4, and our own for the backoff of share groups. All are validated and stored, but some have no effect yet. */
-export const groupConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName([
+const definitions = [
   defineConfig(
     'consumer.assignment.interval.ms',
     'int',
@@ -197,4 +196,10 @@ export const groupConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName([
     'How often members of the streams group report their task offsets. Default: group.streams.task.offset.interval.ms.',
     { rule: atLeast(1), synonyms: ['group.streams.task.offset.interval.ms'] },
   ),
-]);
+];
+
+/** All group configs of Kafka 4.4, and our own for the backoff of share groups. All are validated and stored, but some have no effect yet. */
+export const groupConfigs = indexByName(definitions);
+
+/** The type of each group config, by name. */
+export type GroupValues = ValuesOf<typeof definitions>;

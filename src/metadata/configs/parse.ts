@@ -1,3 +1,4 @@
+import { parseBoolean } from '#notation';
 import type { ConfigDefinition, ConfigType, ConfigValue } from './definition.ts';
 
 /** Describes the valid values of each config type in error messages. */
@@ -15,16 +16,15 @@ const typeDescriptions: Readonly<Record<ConfigType, string>> = {
 };
 
 const integerPattern = /^[+-]?\d{1,20}$/;
-const decimalPattern = /^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d{1,4})?$/;
+/** Java also reads `0.5d` and `0.5f`. */
+const decimalPattern = /^[+-]?(Infinity|(\d+(\.\d*)?|\.\d+)([eE][+-]?\d{1,4})?[dDfF]?)$/;
 
 /** Parses a config value. Returns undefined if the text is invalid. Ignores leading and trailing spaces, as Kafka does. */
 export function parseConfigValue(type: ConfigType, text: string): ConfigValue | undefined {
   const trimmed = text.trim();
   switch (type) {
-    case 'boolean': {
-      const lower = trimmed.toLowerCase();
-      return lower === 'true' ? true : lower === 'false' ? false : undefined;
-    }
+    case 'boolean':
+      return parseBoolean(text);
     case 'int':
       return parseInteger(trimmed, -(2n ** 31n), 2n ** 31n - 1n, Number);
     case 'short':
@@ -32,11 +32,9 @@ export function parseConfigValue(type: ConfigType, text: string): ConfigValue | 
     case 'long':
       return parseInteger(trimmed, -(2n ** 63n), 2n ** 63n - 1n, (value) => value);
     case 'double':
-      return decimalPattern.test(trimmed) ? Number(trimmed) : undefined;
+      return decimalPattern.test(trimmed) ? Number.parseFloat(trimmed) : undefined;
     case 'list':
       return trimmed === '' ? [] : trimmed.split(',').map((part) => part.trim());
-    case 'password':
-      return text;
     default:
       return trimmed;
   }
@@ -46,6 +44,44 @@ function parseInteger<T>(text: string, min: bigint, max: bigint, as: (value: big
   if (!integerPattern.test(text)) return undefined;
   const value = BigInt(text.startsWith('+') ? text.slice(1) : text);
   return value >= min && value <= max ? as(value) : undefined;
+}
+
+/**
+ * The value that takes effect for a text. Returns undefined if the next value in the order of precedence does. It never throws, and ignores
+ * bounds, because the metadata log can contain values that Apache Kafka or another version has accepted.
+ */
+export function effectiveValueOf(
+  { type, rule, substitution, default: defaultText }: ConfigDefinition,
+  text: string,
+): ConfigValue | undefined {
+  const value = parseConfigValue(type, text);
+  if (value === undefined) return undefined;
+  if (rule?.words !== undefined) return rule.words.find((word) => word.toLowerCase() === String(value).toLowerCase());
+  const supported = substitution === undefined || String(value) === defaultText ? value : substitution.apply(value);
+  return Array.isArray(supported) ? [...new Set(supported)].filter((element) => element !== '') : supported;
+}
+
+/** Like {@link effectiveValueOf}, in the type that readers get: a `long` becomes the nearest safe integer. */
+export function readValue(definition: ConfigDefinition, text: string | null | undefined): Exclude<ConfigValue, bigint> | undefined {
+  const value = text === null || text === undefined ? undefined : effectiveValueOf(definition, text);
+  if (typeof value !== 'number' && typeof value !== 'bigint') return value;
+  return Math.min(Math.max(Number(value), Number.MIN_SAFE_INTEGER), Number.MAX_SAFE_INTEGER);
+}
+
+/** The text of the value that replaces a text. Returns the text itself if the broker supports it, and undefined for the default. */
+export function substituteText({ type, substitution, default: defaultText }: ConfigDefinition, text: string): string | undefined {
+  const value = substitution && parseConfigValue(type, text);
+  if (value === undefined || String(value) === defaultText) return text;
+  const replacement = substitution!.apply(value)?.toString();
+  return replacement === String(value) ? text : replacement;
+}
+
+/** The warning for a valid value that is replaced with another one. Undefined if the value is supported. */
+export function explainSubstitution(definition: ConfigDefinition, text: string): string | undefined {
+  const replacement = substituteText(definition, text);
+  if (replacement === text) return undefined;
+  const used = escapeUserInput(replacement ?? definition.default ?? 'the default') || 'an empty value';
+  return `using ${used} instead of ${definition.name}=${escapeUserInput(text)}: ${definition.substitution!.reason}`;
 }
 
 /** Validates a config value. Returns an error message with the name, the value and the rule, or undefined if the value is valid. */

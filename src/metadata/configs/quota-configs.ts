@@ -1,7 +1,7 @@
-import { atLeast, type ConfigDefinition, defineConfig } from './definition.ts';
+import { atLeast, defineConfig } from './definition.ts';
 
 /** Configs of client quotas. The quotas themselves are not configs: clients change them with AlterClientQuotas. */
-export const quotaConfigs: readonly ConfigDefinition[] = [
+export const quotaConfigs = [
   defineConfig('quota.window.num', 'int', 11, 'Number of samples over which the rates for client quotas are measured.', {
     rule: atLeast(1),
   }),

@@ -1,13 +1,13 @@
 /** Protects the topic of the built-in schema registry. Without its schemas, the records of other topics cannot be read. */
 import { type ErrorName, KafkaError } from '#protocol';
-import { parseConfigValue } from './parse.ts';
+import { readConfig } from './read.ts';
 
 /** The topic config that marks the topic of the built-in registry. */
 export const managedByRegistry = 'schema.registry.managed';
 
 /** @param configs the configs that are set for a topic */
 export function isManagedByRegistry(configs: ReadonlyMap<string, string>): boolean {
-  return parseConfigValue('boolean', configs.get(managedByRegistry) ?? 'false') === true;
+  return readConfig('topic', configs, managedByRegistry);
 }
 
 /** @param rule what the topic must not do, such as `cannot be deleted` */
@@ -24,7 +24,7 @@ export function registryTopicError(errorName: ErrorName, topic: string, rule: st
  */
 export function checkRegistryTopicConfigs(topic: string, configs: ReadonlyMap<string, string>): void {
   if (!isManagedByRegistry(configs)) return;
-  const policy = parseConfigValue('list', configs.get('cleanup.policy') ?? '') as readonly string[];
+  const policy = readConfig('topic', configs, 'cleanup.policy');
   if (policy.length === 0 || policy.some((word) => word !== 'compact'))
     throw registryTopicError('INVALID_CONFIG', topic, 'must have cleanup.policy=compact');
 }

@@ -1,16 +1,18 @@
-import { atLeast, type ConfigDefinition, defineConfig, listOfWords } from './definition.ts';
+import { atLeast, defineConfig, nearestIn, onlyElements, positiveIn } from './definition.ts';
+
+const mechanisms = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'];
 
 /**
  * SASL configs, under Kafka's names. Each can be set for one listener, and some for one mechanism, as in
  * `listener.name.clients.plain.sasl.jaas.config`.
  */
-export const saslConfigs: readonly ConfigDefinition[] = [
+export const saslConfigs = [
   defineConfig(
     'sasl.enabled.mechanisms',
     'list',
     'SCRAM-SHA-256,SCRAM-SHA-512,PLAIN',
     'SASL mechanisms with which clients can log in, on listeners with SASL_PLAINTEXT or SASL_SSL.',
-    { rule: listOfWords('PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER') },
+    { substitution: onlyElements((name) => mechanisms.includes(name), `the supported mechanisms are ${mechanisms.join(', ')}`) },
   ),
   defineConfig(
     'sasl.jaas.config',
@@ -49,12 +51,14 @@ export const saslConfigs: readonly ConfigDefinition[] = [
     'long',
     0,
     'Time after which a client must log in again on the same connection. 0 means never. Clients that cannot do this are disconnected.',
-    { rule: atLeast(0) },
+    { substitution: nearestIn(0) },
   ),
   defineConfig('connection.failed.authentication.delay.ms', 'int', 100, 'Response time of a failed login, in milliseconds.', {
     rule: atLeast(0),
   }),
-  defineConfig('sasl.server.max.receive.size', 'int', 524_288, 'Maximum size of a request before the login.', { rule: atLeast(1_024) }),
+  defineConfig('sasl.server.max.receive.size', 'int', 524_288, 'Maximum size of a request before the login.', {
+    substitution: positiveIn(1_024),
+  }),
   defineConfig(
     'sasl.oauthbearer.jwks.endpoint.url',
     'string',
@@ -66,7 +70,7 @@ export const saslConfigs: readonly ConfigDefinition[] = [
     'long',
     3_600_000,
     'Interval at which the keys that sign access tokens are fetched again.',
-    { rule: atLeast(1) },
+    { substitution: nearestIn(1) },
   ),
   defineConfig(
     'sasl.oauthbearer.expected.issuer',
@@ -81,9 +85,7 @@ export const saslConfigs: readonly ConfigDefinition[] = [
     'Access tokens must have one of these audiences. By default, tokens with an audience are rejected.',
   ),
   defineConfig('sasl.oauthbearer.sub.claim.name', 'string', 'sub', 'Claim of an access token that contains the user name.'),
-  defineConfig('sasl.oauthbearer.clock.skew.seconds', 'int', 30, 'Maximum difference between the clocks of the broker and the issuer.', {
-    rule: atLeast(0),
-  }),
+  defineConfig('sasl.oauthbearer.clock.skew.seconds', 'int', 30, 'Maximum difference between the clocks of the broker and the issuer.'),
   defineConfig(
     'sasl.server.callback.handler.class',
     'string',

@@ -1,10 +1,10 @@
-import { type ConfigDefinition, defineConfig, indexByName, oneOf } from './definition.ts';
+import { defineConfig, indexByName, oneOf } from './definition.ts';
 
 /** Confluent's configs name a subject name strategy by its Java class. */
 export const strategyPackage = 'io.confluent.kafka.serializers.subject.';
 export const subjectNameStrategies = ['TopicNameStrategy', 'RecordNameStrategy', 'TopicRecordNameStrategy'] as const;
 
-function validationConfigsOf(part: 'key' | 'value'): ConfigDefinition[] {
+function validationConfigsOf<Part extends 'key' | 'value'>(part: Part) {
   return [
     defineConfig(
       `confluent.${part}.schema.validation`,
@@ -28,8 +28,7 @@ function validationConfigsOf(part: 'key' | 'value'): ConfigDefinition[] {
   ];
 }
 
-/** The topic configs of the schema registry. Apache Kafka has none of them, so DescribeConfigs returns them only while they are set. */
-export const schemaConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName([
+export const schemaDefinitions = [
   ...validationConfigsOf('key'),
   ...validationConfigsOf('value'),
   defineConfig(
@@ -52,4 +51,7 @@ export const schemaConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName(
     false,
     'Whether the built-in schema registry writes to this topic. The registry sets it. While it is true, the topic cannot be deleted, get more partitions, or have another cleanup.policy than compact.',
   ),
-]);
+];
+
+/** The topic configs of the schema registry. Apache Kafka has none of them, so DescribeConfigs returns them only while they are set. */
+export const schemaConfigs = indexByName(schemaDefinitions);

@@ -1,4 +1,4 @@
-import { parseConfigValue } from './parse.ts';
+import { readConfig } from './read.ts';
 import { isManagedByRegistry } from './registry-topic.ts';
 import { strategyPackage, subjectNameStrategies } from './schema-configs.ts';
 
@@ -33,14 +33,13 @@ export function readSchemaValidation(configs: ReadonlyMap<string, string>): Sche
   const value = readPart(configs, 'value');
   // The registry could not write to its own topic otherwise.
   if ((key === undefined && value === undefined) || isManagedByRegistry(configs)) return undefined;
-  return { key, value, action: configs.get('schema.validation.action')?.trim() === 'log' ? 'log' : 'reject' };
+  return { key, value, action: readConfig('topic', configs, 'schema.validation.action') };
 }
 
 function readPart(configs: ReadonlyMap<string, string>, part: 'key' | 'value'): PartValidation | undefined {
   const names = configNames[part];
-  const isOn = (name: string) => parseConfigValue('boolean', configs.get(name) ?? 'false') === true;
-  const checksPayload = isOn(names.payload);
-  if (!checksPayload && !isOn(names.id)) return undefined;
-  const given = configs.get(names.strategy)?.trim().replace(strategyPackage, '');
+  const checksPayload = readConfig('topic', configs, names.payload);
+  if (!checksPayload && !readConfig('topic', configs, names.id)) return undefined;
+  const given = readConfig('topic', configs, names.strategy).replace(strategyPackage, '');
   return { checksPayload, strategy: subjectNameStrategies.find((name) => name === given) ?? 'TopicNameStrategy' };
 }

@@ -1,9 +1,9 @@
-import { atLeast, type ConfigDefinition, defineConfig } from './definition.ts';
+import { atLeast, defineConfig, nearestIn } from './definition.ts';
 
-const number = (name: string, value: number, doc: string) => defineConfig(name, 'int', value, doc, { rule: atLeast(1) });
+const number = <Name extends string>(name: Name, value: number, doc: string) => defineConfig(name, 'int', value, doc, { rule: atLeast(1) });
 
 /** Broker configs of share groups (KIP-932), and of the topic that stores their state. */
-export const shareConfigs: readonly ConfigDefinition[] = [
+export const shareConfigs = [
   number('group.share.max.size', 200, 'Maximum number of members of a share group.'),
   number(
     'group.share.session.timeout.ms',
@@ -74,9 +74,11 @@ export const shareConfigs: readonly ConfigDefinition[] = [
     300_000,
     'Age at which the state of an idle partition is written again, so that older records can be deleted, in milliseconds.',
   ),
-  number(
+  defineConfig(
     'share.coordinator.snapshot.update.records.per.snapshot',
+    'int',
     500,
     'Number of changes after which a snapshot of the state of a partition is written.',
+    { rule: atLeast(0), substitution: nearestIn(1) },
   ),
 ];

@@ -1,9 +1,10 @@
-import { atLeast, type ConfigDefinition, defineConfig } from './definition.ts';
+import { atLeast, defineConfig } from './definition.ts';
 
-const number = (name: string, value: number, min: number, doc: string) => defineConfig(name, 'int', value, doc, { rule: atLeast(min) });
+const number = <Name extends string>(name: Name, value: number, min: number, doc: string) =>
+  defineConfig(name, 'int', value, doc, { rule: atLeast(min) });
 
 /** Broker configs of streams groups (KIP-1071). */
-export const streamsConfigs: readonly ConfigDefinition[] = [
+export const streamsConfigs = [
   number('group.streams.max.size', 2_147_483_647, 1, 'Maximum number of members of a streams group. A member is a stream thread.'),
   number(
     'group.streams.session.timeout.ms',

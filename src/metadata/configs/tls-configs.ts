@@ -1,9 +1,9 @@
-import { type ConfigDefinition, defineConfig, oneOf } from './definition.ts';
+import { defineConfig, oneOf } from './definition.ts';
 
 const withoutEffect = { effect: 'inert' } as const;
 
 /** Configs of TLS, with Kafka's names. Each can be set for one listener, as in `listener.name.clients.ssl.client.auth`. */
-export const tlsConfigs: readonly ConfigDefinition[] = [
+export const tlsConfigs = [
   defineConfig(
     'ssl.keystore.location',
     'string',

@@ -2,7 +2,6 @@ import {
   anyRule,
   atLeast,
   between,
-  type ConfigDefinition,
   defineConfig,
   indexByName,
   listOfWords,
@@ -10,22 +9,25 @@ import {
   maxLong,
   oneOf,
   onlyDefault,
+  type ValuesOf,
 } from './definition.ts';
-import { schemaConfigs } from './schema-configs.ts';
+import { schemaDefinitions } from './schema-configs.ts';
 
 /** The topic config that reserves a topic for `restore --topic`. */
 export const restoreInProgress = 'restore.in.progress';
 
-/** Apache Kafka has none of these configs, so DescribeConfigs returns them only while they are set. */
-export const topicConfigsHiddenIfUnset: ReadonlyMap<string, ConfigDefinition> = indexByName([
-  ...schemaConfigs.values(),
+const hiddenIfUnset = [
+  ...schemaDefinitions,
   defineConfig(
     restoreInProgress,
     'string',
     '',
     'Names the source of an unfinished `restore --topic`, which sets and removes it. While it is set, producers wait, and retention and compaction pause.',
   ),
-]);
+];
+
+/** Apache Kafka has none of these configs, so DescribeConfigs returns them only while they are set. */
+export const topicConfigsHiddenIfUnset = indexByName(hiddenIfUnset);
 
 const hour = 3_600_000;
 const minuteMs = 60_000;
@@ -35,11 +37,7 @@ const throttledReplicasRule = anyRule(
 );
 const noEffectNote = 'No effect: the backup uploads all records within bucket.upload.interval.ms.';
 
-/**
- * All topic configs of Kafka 4.4, with Kafka's types and defaults, `flush.mode`, and the configs of the schema registry. Configs with
- * the effect `inert` are stored, but have no effect.
- */
-export const topicConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName([
+const definitions = [
   defineConfig(
     'cleanup.policy',
     'list',
@@ -352,5 +350,17 @@ export const topicConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName([
       synonyms: ['unclean.leader.election.enable'],
     },
   ),
-  ...topicConfigsHiddenIfUnset.values(),
-]);
+  ...hiddenIfUnset,
+];
+
+/**
+ * All topic configs of Kafka 4.4, with Kafka's types and defaults, `flush.mode`, and the configs of the schema registry. Configs with
+ * the effect `inert` are stored, but have no effect.
+ */
+export const topicConfigs = indexByName(definitions);
+
+/** The type of each topic config, by name. */
+export type TopicValues = ValuesOf<typeof definitions>;
+
+/** The broker configs that set the default of a topic config. */
+export type TopicDefaultName = (typeof definitions)[number]['synonyms'][number]['broker'];

@@ -1,33 +1,20 @@
+import { splitList } from '#notation';
 import { KafkaError } from '#protocol';
 import type { ConfigResource } from '../image/image.ts';
 import { brokerConfigs } from './broker-configs.ts';
-import { clientMetricsConfigs } from './client-metrics-configs.ts';
 import type { ConfigDefinition } from './definition.ts';
-import { groupConfigs } from './group-configs.ts';
 import { checkGroupDefaults } from './group-limits.ts';
 import { ignoredConfigs, ignoredDynamicConfigs, ignoredTopicConfigs } from './kafka-only-configs.ts';
-import { escapeUserInput, parseConfigValue, validateConfigValue } from './parse.ts';
+import { escapeUserInput, explainSubstitution, parseConfigValue, validateConfigValue } from './parse.ts';
+import { configTable, readConfig, readOwnConfig } from './read.ts';
 import { findSimilarNames } from './similar-names.ts';
-import { topicConfigs } from './topic-configs.ts';
-
-const configTables: Readonly<Record<ConfigResource, ReadonlyMap<string, ConfigDefinition>>> = {
-  topic: topicConfigs,
-  broker: brokerConfigs,
-  group: groupConfigs,
-  'client-metrics': clientMetricsConfigs,
-};
-
-/** All config definitions of a resource type, by name. */
-export function configTable(resource: ConfigResource): ReadonlyMap<string, ConfigDefinition> {
-  return configTables[resource];
-}
 
 /**
  * Finds the definition of a config that is set for a resource, including ignored configs and those for one listener. Returns undefined for
  * an unknown name.
  */
 export function findConfigDefinition(resource: ConfigResource, name: string): ConfigDefinition | undefined {
-  const known = configTables[resource].get(name);
+  const known = configTable(resource).get(name);
   if (known !== undefined) return known;
   if (resource === 'topic') return ignoredTopicConfigs.get(name);
   if (resource !== 'broker') return undefined;
@@ -78,15 +65,15 @@ export function explainIneffectiveConfig(resource: ConfigResource, name: string)
 
 /** Validates topic configs that depend on each other, such as min.compaction.lag.ms and max.compaction.lag.ms. */
 function checkConfigCombinations(configs: ReadonlyMap<string, string>): void {
-  const minLagMs = configs.get('min.compaction.lag.ms');
-  const maxLagMs = configs.get('max.compaction.lag.ms');
-  if (minLagMs !== undefined && maxLagMs !== undefined && BigInt(minLagMs) > BigInt(maxLagMs)) {
+  const minLagMs = readOwnConfig('topic', configs, 'min.compaction.lag.ms');
+  const maxLagMs = readOwnConfig('topic', configs, 'max.compaction.lag.ms');
+  if (minLagMs !== undefined && maxLagMs !== undefined && minLagMs > maxLagMs) {
     throwInvalidConfig(`min.compaction.lag.ms=${minLagMs}: must be at most max.compaction.lag.ms, ${maxLagMs}`);
   }
-  if (configs.get('flush.mode')?.trim() !== 'os') return;
-  for (const name of ['flush.messages', 'flush.ms']) {
-    const value = configs.get(name);
-    if (value !== undefined && value !== topicConfigs.get(name)!.default) {
+  if (readConfig('topic', configs, 'flush.mode') !== 'os') return;
+  for (const name of ['flush.messages', 'flush.ms'] as const) {
+    const value = readConfig('topic', configs, name);
+    if (value < Number.MAX_SAFE_INTEGER) {
       throwInvalidConfig(
         `${name}=${value}: has no effect with flush.mode=os; with flush.mode=fsync records are on disk before they are acknowledged`,
       );
@@ -96,18 +83,22 @@ function checkConfigCombinations(configs: ReadonlyMap<string, string>): void {
 
 /**
  * Validates the configs that are set when a broker starts.
- * @returns a warning for each unknown name; unknown configs are ignored, as in Kafka
+ * @returns a warning for each replaced value and each unknown name; unknown configs are ignored, as in Kafka
  * @throws KafkaError INVALID_CONFIG for an invalid value
  */
 export function checkBrokerProperties(properties: ReadonlyMap<string, string>): string[] {
-  const unknown: string[] = [];
-  for (const [name, value] of properties) {
+  const providers = splitList(properties.get('config.providers'));
+  const warnings = [...properties].flatMap(([name, value]) => {
     const definition = brokerConfigs.get(name) ?? listenerConfigDefinition(name);
-    if (definition === undefined) unknown.push(explainIgnoredConfig(name));
-    else checkValue({ ...definition, name }, value);
-  }
+    if (definition === undefined) return explainIgnoredConfig(name);
+    // A placeholder would be taken literally, for example as a password.
+    if (providers.some((provider) => value.includes(`\${${provider}:`)))
+      throwInvalidConfig(`${name}: has a placeholder, but config.providers are not supported. Set the value itself`);
+    checkValue({ ...definition, name }, value);
+    return explainSubstitution({ ...definition, name }, value) ?? [];
+  });
   checkGroupDefaults((name) => Number(properties.get(name) ?? brokerConfigs.get(name)!.default));
-  return unknown;
+  return warnings;
 }
 
 function explainIgnoredConfig(name: string): string {
@@ -118,14 +109,17 @@ function explainIgnoredConfig(name: string): string {
     : `ignoring unknown broker setting ${name}: check the spelling`;
 }
 
+/** Whether this broker or Apache Kafka has a config of this name. */
+export function isKnownBrokerConfig(name: string): boolean {
+  return brokerConfigs.has(name) || ignoredConfigs.has(name) || name.startsWith('listener.name.');
+}
+
 /**
  * Suggests valid names for a misspelled broker config. Returns an empty list for valid names, for configs that only Apache Kafka has, and
  * for names that are not similar to any config, such as those of plugins.
  */
 export function findMisspelledBrokerConfig(name: string): string[] {
-  return brokerConfigs.has(name) || ignoredConfigs.has(name) || name.startsWith('listener.name.')
-    ? []
-    : findSimilarNames(name, [...brokerConfigs.keys()]);
+  return isKnownBrokerConfig(name) ? [] : findSimilarNames(name, [...brokerConfigs.keys()]);
 }
 
 /** Validates one config value. @throws KafkaError INVALID_CONFIG */

@@ -7,12 +7,12 @@ import {
 } from '#protocol/apis/incremental-alter-configs.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { bucketOwnershipConfig } from '../configs/bucket-configs.ts';
+import type { ConfigDefinition } from '../configs/definition.ts';
 import { isControllerConfig } from '../configs/goals.ts';
-import { checkGroupLimits } from '../configs/group-limits.ts';
 import { escapeUserInput } from '../configs/parse.ts';
 import { checkRegistryTopicConfigs, managedByRegistry } from '../configs/registry-topic.ts';
 import { checkTieringConfigs, tieringWarnings } from '../configs/tiering-rules.ts';
-import { checkChangedConfigs, configTable, findConfigDefinition, splitListValue } from '../configs/validate.ts';
+import { checkChangedConfigs, findConfigDefinition, splitListValue } from '../configs/validate.ts';
 import {
   brokerLoggerCode,
   type ConfigResource,
@@ -165,7 +165,7 @@ function applyConfigOperation(state: ControllerState, change: ResourceChange, na
   const definition = findConfigDefinition(change.resource, name);
   if (definition?.type !== 'list')
     throw new KafkaError('INVALID_CONFIG', `config ${escapeUserInput(name)} is not a list, so append and subtract are not possible`);
-  const present = splitListValue(definition, change.after.get(name) ?? inheritedValue(state, change, name));
+  const present = splitListValue(definition, change.after.get(name) ?? inheritedValue(state, definition));
   const parts = splitListValue(definition, value);
   const result =
     operation === configOperationCodes.append
@@ -175,9 +175,8 @@ function applyConfigOperation(state: ControllerState, change: ResourceChange, na
 }
 
 /** The value from which APPEND and SUBTRACT operations start if the list config is not set for the topic, broker or group itself. */
-function inheritedValue(state: ControllerState, change: ResourceChange, name: string): string {
-  if (change.resource === 'topic') return state.configs.topic(state.image, change.name, name);
-  return configTable(change.resource).get(name)?.default ?? '';
+function inheritedValue({ configs, image }: ControllerState, definition: ConfigDefinition): string {
+  return configs.configFallbacks(image, definition)[0]!.value ?? '';
 }
 
 /** The configs that the request sets to a new value. */
@@ -208,7 +207,7 @@ function validateChange(state: ControllerState, change: ResourceChange): void {
   checkChangedConfigs(change.resource, change.after, changed);
   if (change.resource === 'topic') checkRegistryTopicConfigs(change.name, change.after);
   if (change.resource === 'topic') checkTieringConfigs(state, change.name, change.before, change.after);
-  if (change.resource === 'group') checkGroupLimits(change.after, (name) => state.configs.staticBrokerNumber(name));
+  if (change.resource === 'group') state.configs.checkGroupLimits(change.after);
 }
 
 function findWarnings(state: ControllerState, change: ResourceChange): Warning[] {

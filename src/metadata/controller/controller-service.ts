@@ -197,7 +197,7 @@ export class ControllerService {
     if (clusterId === undefined) throw new Error('the metadata log has a leader, but no cluster id');
     const now = clock.monotonic();
     const settings = {
-      sessionTimeoutMs: configs.brokerNumber(loader.image, 'broker.session.timeout.ms'),
+      sessionTimeoutMs: configs.broker(loader.image, 'broker.session.timeout.ms'),
       expectedBrokers: this.#options.expectedBrokers ?? 0,
       ...this.#options.settings,
     };

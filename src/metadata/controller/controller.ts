@@ -119,7 +119,7 @@ export class Controller implements ControllerState {
 
   /** Creates the records that make preferred replicas the leaders again, if auto.leader.rebalance.enable is set. */
   *balanceLeaders(mayLead?: (brokerId: number) => boolean): Steps<MetadataRecord[]> {
-    const isEnabled = this.configs.brokerBoolean(this.#image, 'auto.leader.rebalance.enable');
+    const isEnabled = this.configs.broker(this.#image, 'auto.leader.rebalance.enable');
     return isEnabled ? yield* balanceLeaders(this, mayLead) : [];
   }
 

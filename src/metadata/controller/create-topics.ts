@@ -161,13 +161,13 @@ function planTopic(state: ControllerState, requested: RequestedTopic, budget: Bu
 }
 
 function choosePartitionCount(state: ControllerState, given: number): number {
-  const count = given === -1 ? state.configs.brokerNumber(state.image, 'num.partitions') : given;
+  const count = given === -1 ? state.configs.broker(state.image, 'num.partitions') : given;
   if (count < 1) throw new KafkaError('INVALID_PARTITIONS', `the partition count must be at least 1, or -1 for the default, not ${count}`);
   return count;
 }
 
 function chooseReplicationFactor(state: ControllerState, given: number): number {
-  return given === -1 ? state.configs.brokerNumber(state.image, 'default.replication.factor') : given;
+  return given === -1 ? state.configs.broker(state.image, 'default.replication.factor') : given;
 }
 
 /**

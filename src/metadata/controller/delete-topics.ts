@@ -21,7 +21,7 @@ export function deleteTopics(
   quota?: PartitionQuota,
 ): Decision<DeleteTopicsResponseInput> {
   const requested: RequestedTopic[] = [...request.topicNames.map((name) => ({ name, topicId: zeroUuid })), ...request.topics];
-  if (state.configs.broker(state.image, 'delete.topic.enable') === 'false') {
+  if (!state.configs.broker(state.image, 'delete.topic.enable')) {
     const errorCode: ErrorName = version >= 3 ? 'TOPIC_DELETION_DISABLED' : 'INVALID_REQUEST';
     const errorMessage = 'topics cannot be deleted: delete.topic.enable is false';
     return { records: [], response: { throttleTimeMs: 0, responses: requested.map((topic) => ({ ...topic, errorCode, errorMessage })) } };

@@ -1,6 +1,7 @@
 import type { Steps } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { readGoals } from '../configs/goals.ts';
+import type { ConfigName } from '../configs/read.ts';
 import { isManagedByRegistry } from '../configs/registry-topic.ts';
 import type { BrokerImage } from '../image/image.ts';
 import { brokerRecord } from '../image/records.ts';
@@ -10,7 +11,7 @@ import { changePartitions } from './partition-records.ts';
 import type { ControllerState } from './state.ts';
 
 /** Broker configs that set the replication factor of internal topics. */
-export const replicationFactorConfigs = new Map([
+export const replicationFactorConfigs = new Map<string, Extract<ConfigName, `${string}.replication.factor`>>([
   ['__consumer_offsets', 'offsets.topic.replication.factor'],
   ['__transaction_state', 'transaction.state.log.replication.factor'],
   ['__share_group_state', 'share.coordinator.state.topic.replication.factor'],
@@ -19,7 +20,7 @@ export const replicationFactorConfigs = new Map([
 /** The configured replication factor of an internal topic, or of the registry's topic; undefined for other topics. */
 export function internalReplicationFactor({ configs, image }: MetadataView, topic: string): number | undefined {
   const name = replicationFactorConfigs.get(isManagedByRegistry(image.configs.of('topic', topic)) ? '__consumer_offsets' : topic);
-  return name === undefined ? undefined : configs.brokerNumber(image, name);
+  return name === undefined ? undefined : configs.broker(image, name);
 }
 
 /**
@@ -33,7 +34,7 @@ export function* addMissingReplicas(state: ControllerState, added: BrokerImage):
   if (before + readGoals(state.image).retired.size >= state.settings.expectedBrokers) return [];
   const view = applyToView(state, [brokerRecord(added)]);
   const factor = (topic: string) =>
-    internalReplicationFactor(view, topic) ?? state.configs.brokerNumber(view.image, 'default.replication.factor');
+    internalReplicationFactor(view, topic) ?? state.configs.broker(view.image, 'default.replication.factor');
   const records = yield* changePartitions(view, (partition, { name }) => {
     const { replicas, addingReplicas, removingReplicas } = partition;
     if (replicas.length !== before || removingReplicas.length > 0 || replicas.length >= factor(name)) return undefined;

@@ -30,7 +30,7 @@ export function newIncarnationRecords(view: MetadataView, request: BrokerRegistr
     const mayLackRecords =
       isOlderCopy ||
       lost.has(`${topic.name}-${partition.partition}`) ||
-      (isUnclean && view.configs.topic(view.image, topic.name, 'flush.mode').trim() === 'os');
+      (isUnclean && view.configs.topic(view.image, topic.name, 'flush.mode') === 'os');
     const isEmpty = isDirectoryReplaced(partition, brokerId, logDirs) && !isLastEligibleReplica(partition, brokerId);
     // After a clean shutdown, the broker has already left the ISR of thousands of partitions.
     if (!partition.isr.includes(brokerId) && !mayLackRecords && !isEmpty) return undefined;

@@ -1,9 +1,10 @@
 import { KafkaError } from '#protocol';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { readGoals } from '../configs/goals.ts';
-import { escapeUserInput } from '../configs/parse.ts';
+import { escapeUserInput, explainSubstitution } from '../configs/parse.ts';
+import { readConfig } from '../configs/read.ts';
 import { checkRegistryTopicConfigs } from '../configs/registry-topic.ts';
-import { checkTopicConfigs, explainIneffectiveConfig } from '../configs/validate.ts';
+import { checkTopicConfigs, explainIneffectiveConfig, findConfigDefinition } from '../configs/validate.ts';
 import type { ConfigResource } from '../image/image.ts';
 import { findDuplicate } from './find-duplicate.ts';
 import { initialPartitionState } from './partition-records.ts';
@@ -111,15 +112,18 @@ export function newTopicConfigs(topic: string, given: readonly { name: string; v
 /** Creates the warnings about new config values of a topic, such as a min.insync.replicas above its replication factor. */
 export function topicConfigWarnings(topic: string, configs: ReadonlyMap<string, string>, replicationFactor: number): Warning[] {
   const warnings = ineffectiveConfigWarnings('topic', topic, configs);
-  const minInsyncReplicas = Number(configs.get('min.insync.replicas') ?? 1);
+  const minInsyncReplicas = readConfig('topic', configs, 'min.insync.replicas');
   if (minInsyncReplicas <= replicationFactor) return warnings;
   const message = 'min.insync.replicas exceeds the replication factor; writes with acks=all need all replicas, but no more';
   return [...warnings, { fields: { topic, minInsyncReplicas, replicationFactor }, message }];
 }
 
-/** Creates a warning for each config that is stored, but has no effect. The warnings omit the values, which may be secrets. */
+/** Creates a warning for each config that is stored, but is replaced or has no effect. The values of the latter may be secrets. */
 export function ineffectiveConfigWarnings(resource: ConfigResource, name: string, configs: ReadonlyMap<string, string>): Warning[] {
-  return [...configs.keys()].flatMap((config) => {
+  return [...configs].flatMap(([config, value]): Warning[] => {
+    const definition = findConfigDefinition(resource, config);
+    const substitution = definition && explainSubstitution(definition, value);
+    if (substitution !== undefined) return [{ fields: { resource, name }, message: substitution }];
     const reason = explainIneffectiveConfig(resource, config);
     const fields = { resource, name, config: escapeUserInput(config), reason };
     return reason === undefined ? [] : [{ fields, message: 'stored a config that has no effect' }];

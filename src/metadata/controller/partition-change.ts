@@ -99,7 +99,7 @@ export function directoryForNewReplicas(broker: BrokerImage | undefined): string
 }
 
 function isUncleanElectionEnabled(view: MetadataView, topic: string): boolean {
-  return view.configs.topic(view.image, topic, 'unclean.leader.election.enable').trim().toLowerCase() === 'true';
+  return view.configs.topic(view.image, topic, 'unclean.leader.election.enable');
 }
 
 /**

@@ -85,7 +85,7 @@ export class PeriodicTasks {
 
   scheduleBalancing(): void {
     const { clock, controller } = this.#options;
-    const seconds = controller.configs.brokerNumber(controller.image, 'leader.imbalance.check.interval.seconds');
+    const seconds = controller.configs.broker(controller.image, 'leader.imbalance.check.interval.seconds');
     this.#balancing = clock.after(seconds * 1000, () => {
       void this.electPreferredLeaders();
       this.scheduleBalancing();

@@ -1,4 +1,5 @@
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import type { ConfigTexts } from '../configs/read.ts';
 import { type AclImage, Acls } from './acls.ts';
 import { type ClientQuotasImage, ClientQuotasMap } from './client-quotas.ts';
 import { PersistentMap } from './persistent-map.ts';
@@ -119,7 +120,7 @@ export interface BrokersImage {
 
 export interface ConfigsImage {
   /** The configs that are set for a resource. Configs for all brokers are stored under the resource `broker` with an empty name. */
-  of(resource: ConfigResource, name: string): ReadonlyMap<string, string>;
+  of(resource: ConfigResource, name: string): ConfigTexts;
   /** Sorted names of all resources for which configs are set. */
   names(resource: ConfigResource): readonly string[];
 }

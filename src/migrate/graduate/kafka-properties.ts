@@ -1,4 +1,4 @@
-import type { BrokerImage, EndpointImage } from '#metadata';
+import type { BrokerImage, ConfigTexts, EndpointImage } from '#metadata';
 import { type Address, formatAddress, isLoopback, loopbackHosts, wildcardAddresses } from '#platform';
 import { brokerDistinguishedName, type SecurityFiles } from '#security';
 
@@ -29,7 +29,7 @@ export interface KafkaPropertiesOptions {
   readonly broker: KafkaBroker;
   readonly all: readonly KafkaBroker[];
   /** Settings of the broker that Apache Kafka also needs. */
-  readonly settings: ReadonlyMap<string, string>;
+  readonly settings: ConfigTexts;
   /** The certificates of a secure broker. */
   readonly security: SecurityFiles | undefined;
   /** The user's own security settings, converted for Apache Kafka. They override the generated ones. */
@@ -144,7 +144,7 @@ export function securitySettings(files: SecurityFiles, endpoints: readonly Endpo
   ];
 }
 
-function accessSettings(settings: ReadonlyMap<string, string>, security: SecurityFiles | undefined): [string, string][] {
+function accessSettings(settings: ConfigTexts, security: SecurityFiles | undefined): [string, string][] {
   const broker = brokerPrincipals[security === undefined ? 'open' : 'secure'];
   return [
     ['authorizer.class.name', standardAuthorizer],

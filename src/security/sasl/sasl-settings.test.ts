@@ -1,7 +1,12 @@
 import { expect, test } from 'vitest';
+import { EffectiveConfigs } from '#metadata';
 import { readSaslSettings } from './sasl-settings.ts';
 
-const read = (settings: Readonly<Record<string, string | undefined>>) => readSaslSettings('CLIENTS', (name) => settings[name]);
+const read = (settings: Readonly<Record<string, string | undefined>>) =>
+  readSaslSettings(
+    'CLIENTS',
+    new EffectiveConfigs({ nodeId: 1, properties: new Map(Object.entries(settings) as [string, string][]) }).ofListener('CLIENTS'),
+  );
 const keysUrl = 'https://issuer.example/keys';
 
 test('settings for one mechanism override those for all mechanisms', () => {
@@ -15,7 +20,7 @@ test('settings for one mechanism override those for all mechanisms', () => {
 });
 
 test.each([
-  { settings: { 'sasl.enabled.mechanisms': 'GSSAPI' }, error: 'GSSAPI is not supported' },
+  { settings: { 'sasl.enabled.mechanisms': 'GSSAPI' }, error: 'has no supported mechanism' },
   { settings: { 'sasl.enabled.mechanisms': 'OAUTHBEARER' }, error: 'OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url' },
   {
     settings: { 'sasl.enabled.mechanisms': 'OAUTHBEARER', 'sasl.oauthbearer.jwks.endpoint.url': 'ftp://issuer.example' },

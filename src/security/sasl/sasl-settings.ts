@@ -1,3 +1,4 @@
+import type { ListenerConfigs } from '#metadata';
 import { splitList } from '#notation';
 import { KafkaError } from '#protocol';
 import { parseJaasConfig } from './jaas-config.ts';
@@ -35,25 +36,17 @@ export interface SaslSettings {
   readonly tokens: TokenSettings | undefined;
 }
 
-/**
- * Reads the SASL settings of a listener.
- * @param setting returns the value of a setting for this listener; undefined if the setting has no value and no default
- * @throws KafkaError INVALID_CONFIG
- */
-export function readSaslSettings(listener: string, setting: (name: string) => string | undefined): SaslSettings {
-  const mechanisms = splitList(setting('sasl.enabled.mechanisms')).map((name) => {
-    const known = saslMechanisms.find((mechanism) => mechanism === name);
-    if (known === undefined)
-      throw invalidSetting(listener, `sasl.enabled.mechanisms: ${name} is not supported. Use ${saslMechanisms.join(', ')}.`);
-    return known;
-  });
-  const of = (mechanism: SaslMechanism, name: string) => setting(`${mechanism.toLowerCase()}.${name}`) ?? setting(name);
+/** Reads the SASL settings of a listener. @throws KafkaError INVALID_CONFIG */
+export function readSaslSettings(listener: string, configs: ListenerConfigs): SaslSettings {
+  const mechanisms = configs.get('sasl.enabled.mechanisms').flatMap((name) => saslMechanisms.filter((known) => known === name));
+  if (mechanisms.length === 0)
+    throw invalidSetting(listener, `sasl.enabled.mechanisms has no supported mechanism. Use ${saslMechanisms.join(', ')}.`);
   return {
     mechanisms,
-    maxReauthMs: new Map(mechanisms.map((mechanism) => [mechanism, Number(of(mechanism, 'connections.max.reauth.ms') ?? 0)])),
-    failureDelayMs: Number(setting('connection.failed.authentication.delay.ms') ?? 100),
-    staticUsers: readStaticUsers(listener, of('PLAIN', 'sasl.jaas.config')),
-    tokens: mechanisms.includes('OAUTHBEARER') ? readTokenSettings(listener, (name) => of('OAUTHBEARER', name)) : undefined,
+    maxReauthMs: new Map(mechanisms.map((mechanism) => [mechanism, configs.get('connections.max.reauth.ms', mechanism)])),
+    failureDelayMs: configs.get('connection.failed.authentication.delay.ms'),
+    staticUsers: readStaticUsers(listener, configs.get('sasl.jaas.config', 'PLAIN')),
+    tokens: mechanisms.includes('OAUTHBEARER') ? readTokenSettings(listener, configs) : undefined,
   };
 }
 
@@ -63,7 +56,7 @@ function readStaticUsers(listener: string, jaasConfig: string | undefined): Read
 }
 
 function readJaasOptions(listener: string, jaasConfig: string | undefined): ReadonlyMap<string, string> {
-  if (jaasConfig === undefined || jaasConfig.trim() === '') return new Map();
+  if (jaasConfig === undefined || jaasConfig === '') return new Map();
   try {
     return parseJaasConfig(jaasConfig).options;
   } catch (error) {
@@ -71,22 +64,26 @@ function readJaasOptions(listener: string, jaasConfig: string | undefined): Read
   }
 }
 
-function readTokenSettings(listener: string, setting: (name: string) => string | undefined): TokenSettings {
-  const text = setting('sasl.oauthbearer.jwks.endpoint.url')?.trim() || undefined;
-  const acceptsUnsigned = unsecuredHandlerPattern.test(setting('sasl.server.callback.handler.class') ?? '');
+function readTokenSettings(listener: string, configs: ListenerConfigs): TokenSettings {
+  const setting: ListenerConfigs['get'] = (name) => configs.get(name, 'OAUTHBEARER');
+  const text = setting('sasl.oauthbearer.jwks.endpoint.url') || undefined;
+  const acceptsUnsigned = unsecuredHandlerPattern.test(setting('sasl.server.callback.handler.class'));
   if (text === undefined && !acceptsUnsigned)
     throw invalidSetting(
       listener,
       'OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url, the URL of the keys that sign the tokens. With unsigned tokens, every client could log in as every user.',
     );
   return {
-    keysUrl: text === undefined ? undefined : parseKeysUrl(listener, text, setting('org.apache.kafka.sasl.oauthbearer.allowed.urls')),
-    keysRefreshMs: Number(setting('sasl.oauthbearer.jwks.endpoint.refresh.ms') ?? 3_600_000),
+    keysUrl:
+      text === undefined
+        ? undefined
+        : parseKeysUrl(listener, text, configs.text('org.apache.kafka.sasl.oauthbearer.allowed.urls', 'OAUTHBEARER')),
+    keysRefreshMs: setting('sasl.oauthbearer.jwks.endpoint.refresh.ms'),
     jaasOptions: readJaasOptions(listener, setting('sasl.jaas.config')),
-    expectedIssuer: setting('sasl.oauthbearer.expected.issuer')?.trim() || undefined,
-    expectedAudience: splitList(setting('sasl.oauthbearer.expected.audience')),
-    subjectClaim: setting('sasl.oauthbearer.sub.claim.name')?.trim() || 'sub',
-    clockSkewSeconds: Number(setting('sasl.oauthbearer.clock.skew.seconds') ?? 30),
+    expectedIssuer: setting('sasl.oauthbearer.expected.issuer') || undefined,
+    expectedAudience: setting('sasl.oauthbearer.expected.audience'),
+    subjectClaim: setting('sasl.oauthbearer.sub.claim.name') || 'sub',
+    clockSkewSeconds: setting('sasl.oauthbearer.clock.skew.seconds'),
   };
 }
 

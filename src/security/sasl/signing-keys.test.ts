@@ -2,6 +2,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
 import { SignJWT } from 'jose';
 import { afterEach, expect, test } from 'vitest';
+import { EffectiveConfigs } from '#metadata';
 import { memoryDisk, silentLogger } from '#platform';
 import { TestAuthority } from '#platform/testing.ts';
 import { FakeClock } from '#transport/testing.ts';
@@ -46,7 +47,10 @@ async function start(answer: Answer, tls?: { cert: string; key: string; jaasOpti
     'oauthbearer.sasl.jaas.config': `OAuthBearerLoginModule required ${tls?.jaasOptions ?? ''};`,
   };
   const clock = new FakeClock();
-  const { tokens } = readSaslSettings('CLIENTS', (name) => settings[name]);
+  const { tokens } = readSaslSettings(
+    'CLIENTS',
+    new EffectiveConfigs({ nodeId: 1, properties: new Map(Object.entries(settings)) }).ofListener('CLIENTS'),
+  );
   const validator = new TokenValidator({ settings: tokens!, clock, disk: memoryDisk(), log: silentLogger });
   const accepts = async (token: Promise<string>) => (await validator.validate(await token)) !== undefined;
   return { provider, clock, accepts };

@@ -174,7 +174,7 @@ test.each([
 test('old TLS versions and unknown ciphers are ignored with a warning, unless nothing else is left', async () => {
   const warn = vi.fn();
   const readWith = (settings: Record<string, string>) =>
-    readServerTls((name) => ({ 'ssl.keystore.location': path('broker.pem'), ...settings })[name], 'none', {
+    readServerTls((name: string) => ({ 'ssl.keystore.location': path('broker.pem'), ...settings })[name], 'none', {
       disk,
       log: { ...silentLogger, warn },
     });

@@ -1,10 +1,11 @@
+import type { ConfigName } from '#metadata';
 import { type ClientTls, type Disk, DiskError } from '#platform';
 import { KafkaError } from '#protocol';
 import { jksMagic, readJks } from './jks.ts';
 import { normalizePem } from './pem.ts';
 
 /** Returns the value of a setting such as `ssl.keystore.location`; undefined or null if it is not set. */
-export type SettingReader = (name: string) => string | null | undefined;
+export type SettingReader = (name: ConfigName) => string | null | undefined;
 
 /** Certificates and keys as PEM, from Kafka's settings. */
 export interface KeyStores {
@@ -35,7 +36,7 @@ const derSequence = 0x30;
  * @throws KafkaError INVALID_CONFIG; the message starts with the name of the setting, and contains no password
  */
 export async function readKeyStores(read: SettingReader, disk: Disk): Promise<KeyStores> {
-  const setting = (name: string) => read(name) || undefined;
+  const setting = (name: ConfigName) => read(name) || undefined;
   const keyStore = readInlineKeyStore(setting) ?? (await readStore('keystore', setting, disk));
   const authorities = setting('ssl.truststore.certificates');
   const trustStore = authorities === undefined ? (await readStore('truststore', setting, disk))?.cert : normalizePem(authorities);
@@ -66,7 +67,7 @@ export async function readProviderTls(jaasOptions: ReadonlyMap<string, string>, 
     : undefined;
 }
 
-function readInlineKeyStore(setting: (name: string) => string | undefined): StoreContent | undefined {
+function readInlineKeyStore(setting: (name: ConfigName) => string | undefined): StoreContent | undefined {
   const key = setting('ssl.keystore.key');
   const chain = setting('ssl.keystore.certificate.chain');
   if (key === undefined && chain === undefined) return undefined;
@@ -75,8 +76,12 @@ function readInlineKeyStore(setting: (name: string) => string | undefined): Stor
   return { cert: normalizePem(chain), key: normalizePem(key), passphrase: setting('ssl.key.password') };
 }
 
-async function readStore(store: StoreKind, setting: (name: string) => string | undefined, disk: Disk): Promise<StoreContent | undefined> {
-  const name = `ssl.${store}.location`;
+async function readStore(
+  store: StoreKind,
+  setting: (name: ConfigName) => string | undefined,
+  disk: Disk,
+): Promise<StoreContent | undefined> {
+  const name = `ssl.${store}.location` as const;
   const path = setting(name);
   if (path === undefined) return undefined;
   const bytes = readFile(name, path, disk);

@@ -1,3 +1,5 @@
+import { parseBoolean } from '#notation';
+
 /** Values of settings that accept only some words. Settings of brokers have the same names with the prefix `log.`. */
 const choices: Readonly<Record<string, readonly string[]>> = {
   'cleanup.policy': ['delete', 'compact', 'compact,delete'],
@@ -9,6 +11,6 @@ const choices: Readonly<Record<string, readonly string[]>> = {
 
 /** The values to choose from. Undefined if the setting accepts other values. @param current any valid value of the setting */
 export function choicesOf(name: string, current: string | null): readonly string[] | undefined {
-  if (current === 'true' || current === 'false') return ['true', 'false'];
+  if (parseBoolean(current) !== undefined) return ['true', 'false'];
   return choices[name.replace(/^log\./, '')];
 }

@@ -1,3 +1,5 @@
+import { parseBoolean } from '#notation';
+
 /** The topic that a subject is named after. */
 export interface SubjectTopic {
   readonly topic: string;
@@ -15,7 +17,7 @@ export function topicOfSubject(subject: string): SubjectTopic | undefined {
 
 /** Says in words what the broker checks when a producer writes a key or value. @param settings the topic's settings, by name */
 export function describeValidation(settings: Readonly<Record<string, string | null>>, part: 'key' | 'value'): string {
-  const isOn = (name: string) => settings[name]?.trim().toLowerCase() === 'true';
+  const isOn = (name: string) => parseBoolean(settings[name]) === true;
   const checked = isOn(`${part}.payload.validation`)
     ? 'Schema id and payload'
     : isOn(`confluent.${part}.schema.validation`)

@@ -1,13 +1,16 @@
-import { type ConfigDefinition, type ConfigType, defineConfig, onlyDefault } from './definition.ts';
+import { alwaysDefault, type ConfigType, defineConfig, onlyDefault } from './definition.ts';
 
-const refused = (name: string, type: ConfigType, value: string | boolean, why: string) =>
+const refused = <Name extends string>(name: Name, type: ConfigType, value: string, why: string) =>
   defineConfig(name, type, value, why, { rule: onlyDefault(value, why) });
 
+const replaced = <Name extends string, Type extends ConfigType>(name: Name, type: Type, value: string | boolean, why: string) =>
+  defineConfig(name, type, value, why, { substitution: alwaysDefault(why), effect: 'inert' });
+
 /**
- * Broker configs of Apache Kafka that must keep their defaults. If a broker ignored a different value, the cluster could be less secure or
- * lose data.
+ * Broker configs of Apache Kafka that keep their defaults. Another value is refused if ignoring it would make the cluster less secure.
+ * Otherwise it is replaced.
  */
-export const refusedConfigs: readonly ConfigDefinition[] = [
+export const fixedConfigs = [
   refused(
     'alter.config.policy.class.name',
     'class',
@@ -32,12 +35,7 @@ export const refusedConfigs: readonly ConfigDefinition[] = [
     'org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder',
     'Java principal builders are not supported. With other principals, ACLs would apply to the wrong users.',
   ),
-  refused(
-    'config.providers',
-    'list',
-    '',
-    'Config providers are not supported. Placeholders would be taken literally, for example as passwords.',
-  ),
+  replaced('config.providers', 'list', '', 'Config providers are not supported. A setting with a placeholder is refused.'),
   refused('security.providers', 'string', '', 'Java security providers are not supported.'),
   refused('ssl.engine.factory.class', 'class', '', 'Java TLS engines are not supported. Certificates would be checked by different rules.'),
   refused(
@@ -46,16 +44,16 @@ export const refusedConfigs: readonly ConfigDefinition[] = [
     'org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator',
     'Java token validators are not supported. Tokens would be checked by different rules.',
   ),
-  refused(
+  replaced(
     'group.share.persister.class.name',
     'string',
     'org.apache.kafka.server.share.persister.DefaultStatePersister',
     'The state of share groups is always stored in __share_group_state.',
   ),
-  refused(
+  replaced(
     'transaction.two.phase.commit.enable',
     'boolean',
     false,
-    'Two-phase commit is not supported. Prepared transactions would be aborted after their timeout.',
+    'Two-phase commit is not supported. Producers that ask for it get an error.',
   ),
 ];

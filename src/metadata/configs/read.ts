@@ -1,0 +1,65 @@
+/** Typed access to configs. Names and types come from the tables, so a misspelled name does not compile. */
+import { getOrInsert } from '#platform';
+import { type BrokerValues, brokerConfigs } from './broker-configs.ts';
+import { type ClientMetricsValues, clientMetricsConfigs } from './client-metrics-configs.ts';
+import type { ConfigDefinition } from './definition.ts';
+import { type GroupValues, groupConfigs } from './group-configs.ts';
+import { readValue } from './parse.ts';
+import { type TopicDefaultName, type TopicValues, topicConfigs } from './topic-configs.ts';
+
+/** The type of each config, by resource and name. A config without a default may be undefined. */
+interface ConfigValues {
+  readonly broker: BrokerValues;
+  readonly topic: TopicValues;
+  readonly group: GroupValues;
+  readonly 'client-metrics': ClientMetricsValues;
+}
+
+/** The name of a config of any resource. */
+export type ConfigName = keyof (BrokerValues & TopicValues & GroupValues & ClientMetricsValues) | TopicDefaultName;
+
+/** A name that users have chosen may be any string. A name in the code must be that of a config, perhaps with a prefix for a listener. */
+export type CheckedName<Name extends string> = string extends Name
+  ? Name
+  : Name extends ConfigName | `listener.name.${string}`
+    ? Name
+    : ConfigName;
+
+/** Configs as they were written. Use {@link readConfig} to interpret one. */
+export interface ConfigTexts extends ReadonlyMap<string, string> {
+  get<Name extends string>(name: CheckedName<Name>): string | undefined;
+  has<Name extends string>(name: CheckedName<Name>): boolean;
+}
+
+const tables = { topic: topicConfigs, broker: brokerConfigs, group: groupConfigs, 'client-metrics': clientMetricsConfigs };
+
+/** A list can have thousands of elements, and is read for each partition. So each text is parsed once. */
+const parsed = new WeakMap<object, Map<string, { readonly text: string; readonly value: unknown }>>();
+
+/** All config definitions of a resource type, by name. */
+export function configTable(resource: keyof ConfigValues): ReadonlyMap<string, ConfigDefinition> {
+  return tables[resource];
+}
+
+/** The value of a config in `texts`. Undefined if it is missing or invalid. */
+export function readOwnConfig<Resource extends keyof ConfigValues, Name extends keyof ConfigValues[Resource] & string>(
+  resource: Resource,
+  texts: ReadonlyMap<string, string | null> | undefined,
+  name: Name,
+): ConfigValues[Resource][Name] | undefined {
+  const text = texts?.get(name);
+  if (text === undefined || text === null) return undefined;
+  const known = getOrInsert(parsed, texts!, () => new Map());
+  if (known.get(name)?.text !== text) known.set(name, { text, value: readValue(tables[resource].get(name)!, text) });
+  return known.get(name)!.value as ConfigValues[Resource][Name] | undefined;
+}
+
+/** The value of a config in `texts`, or else its default. Only `EffectiveConfigs` also knows the values that a resource inherits. */
+export function readConfig<Resource extends keyof ConfigValues, Name extends keyof ConfigValues[Resource] & string>(
+  resource: Resource,
+  texts: ReadonlyMap<string, string | null> | undefined,
+  name: Name,
+): ConfigValues[Resource][Name] {
+  const definition = tables[resource].get(name)!;
+  return readOwnConfig(resource, texts, name) ?? (readValue(definition, definition.default) as ConfigValues[Resource][Name]);
+}
