@@ -208,3 +208,10 @@ test('startCluster reports the last state after a timeout, and the abort reason 
 
   await expect(startCluster({ signal: AbortSignal.abort(new Error('the tests are over')) })).rejects.toThrow('the tests are over');
 });
+
+test('a cluster starts with harmless settings of Apache Kafka in its options and its init file, and honours False', async () => {
+  const config = { 'queued.max.requests': 100, 'controlled.shutdown.enable': false, 'delete.topic.enable': 'False' };
+  await using cluster = await startCluster({ topics: ['orders'], config, init: { config: { 'metrics.num.samples': 3 } } });
+
+  await expect(cluster.deleteTopics('orders')).rejects.toMatchObject({ errorName: 'TOPIC_DELETION_DISABLED' });
+});

@@ -5,8 +5,8 @@ import {
   findConfigDefinition,
   findMisspelledBrokerConfig,
   findSimilarNames,
-  ignoredConfigs,
   isInternalTopic,
+  isKnownBrokerConfig,
   topicConfigs,
 } from '#metadata';
 import { parseSetting, pluralize } from '#notation';
@@ -110,7 +110,8 @@ function readSettings(kind: 'topic' | 'broker', given: InitOptions['config'], pl
   const settings = new Map<string, string>();
   for (const [name, value] of Object.entries(given ?? {})) {
     if (value === undefined) continue;
-    if (findConfigDefinition(kind, name) === undefined && !(kind === 'broker' && ignoredConfigs.has(name))) {
+    const isDefined = findConfigDefinition(kind, name) !== undefined;
+    if (!isDefined && !(kind === 'broker' && isKnownBrokerConfig(name))) {
       const similar = kind === 'topic' ? findSimilarNames(name, [...topicConfigs.keys()]) : findMisspelledBrokerConfig(name);
       const fix = similar.length === 0 ? 'See docs/reference/configuration.md' : `Did you mean ${similar.join(' or ')}?`;
       place.at(name).report(value, `unknown ${kind} setting`, fix, 'key');
@@ -121,7 +122,7 @@ function readSettings(kind: 'topic' | 'broker', given: InitOptions['config'], pl
       place.at(name).report(value, parsed.problem);
       continue;
     }
-    const problem = findProblem(() => checkConfig(kind, name, parsed.value));
+    const problem = isDefined ? findProblem(() => checkConfig(kind, name, parsed.value)) : undefined;
     // The message of the broker starts with the name and the value.
     if (problem !== undefined) place.at(name).report(value, problem.slice(problem.lastIndexOf(': must be') + 2));
     else settings.set(name, parsed.value);
