@@ -130,5 +130,5 @@ export {
   scramSaltBytes,
 } from './image/scram-credentials.ts';
 export { MetadataLoader } from './loader.ts';
-export { compileNamePattern } from './name-pattern.ts';
+export { compileNamePattern, splitNamePattern } from './name-pattern.ts';
 export { explainInvalidTopicName, isInternalTopic, isValidTopicName } from './topic-names.ts';

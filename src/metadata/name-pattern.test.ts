@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { compileNamePattern } from './name-pattern.ts';
+import { compileNamePattern, splitNamePattern } from './name-pattern.ts';
 
 test.each([
   ['orders', 'orders', true],
@@ -36,4 +36,19 @@ test('a regular expression that causes catastrophic backtracking in other engine
 
   // A backtracking engine would need more than 2^249 steps.
   expect(matches('a'.repeat(249))).toBe(false);
+});
+
+test.each([
+  '(b|c…)',
+  '[b|c…]',
+  '[]|c…]',
+  '[^]|c…]',
+  '[[:alpha:]|c…]',
+  'b\\|c…',
+  '\\Qb|c…\\E',
+  '(?i)b|c…',
+])('a long regular expression is not split inside %s', (template) => {
+  const parts = ['a'.repeat(1_000), template.replace('…', 'c'.repeat(100))];
+
+  expect([...splitNamePattern(parts.join('|'))]).toEqual(parts);
 });

@@ -1,8 +1,10 @@
-import { compileClientRe2, expandedSizeOf } from '#platform';
+import { compileClientRe2, expandedSizeOf, lastAlternationOf } from '#platform';
 import { KafkaError } from '#protocol';
 
-/** Maximum length of a regular expression. */
+/** Maximum length of a regular expression that is compiled in one step. */
 const maxPatternLength = 1024;
+/** Maximum length of a regular expression that is split. V8 hashes a string above 16,383 characters only by its length. */
+const maxSplitLength = 16_000;
 /**
  * Maximum size of a regular expression after its repetitions are expanded: `(ab){100}` has the size 200. The time to match a name is
  * proportional to this size and to the length of the name.
@@ -18,10 +20,13 @@ export function compileNamePattern(regularExpression: string): (name: string) =>
   if (regularExpression.length > maxPatternLength)
     throw new KafkaError(
       'INVALID_REGULAR_EXPRESSION',
-      `the regular expression has ${regularExpression.length} characters, the maximum is ${maxPatternLength}`,
+      `the regular expression has ${regularExpression.length} characters, the maximum is ${maxPatternLength}; shorten it with wildcards`,
     );
   if (expandedSizeOf(regularExpression) > maxExpandedSize)
-    throw new KafkaError('INVALID_REGULAR_EXPRESSION', `the regular expression ${regularExpression} has too many repetitions`);
+    throw new KafkaError(
+      'INVALID_REGULAR_EXPRESSION',
+      `the regular expression ${regularExpression} has too many repetitions; use * or + instead of counts`,
+    );
   try {
     const pattern = compileClientRe2(regularExpression);
     return (name) => pattern.matches(name);
@@ -30,4 +35,24 @@ export function compileNamePattern(regularExpression: string): (name: string) =>
       cause: error,
     });
   }
+}
+
+/**
+ * Splits a long list of alternatives into parts for {@link compileNamePattern}. A name matches the list if it matches any part. librdkafka
+ * joins all patterns of a subscription into such a list.
+ * @throws KafkaError INVALID_REGULAR_EXPRESSION
+ */
+export function* splitNamePattern(regularExpression: string): Generator<string> {
+  let rest = regularExpression;
+  while (rest.length > maxPatternLength) {
+    const end = lastAlternationOf(rest.slice(0, maxPatternLength + 1));
+    if (end < 0 || rest.length > maxSplitLength)
+      throw new KafkaError(
+        'INVALID_REGULAR_EXPRESSION',
+        `the regular expression has ${regularExpression.length} characters, the maximum is ${maxPatternLength}, or ${maxSplitLength} in the form a|b|c; use wildcards, or subscribe to topics by name`,
+      );
+    yield rest.slice(0, end);
+    rest = rest.slice(end + 1);
+  }
+  yield rest;
 }

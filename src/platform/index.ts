@@ -83,7 +83,7 @@ export { directoryOf } from './paths.ts';
 export { PausedWorkLimit } from './paused-work-limit.ts';
 export type { Platform } from './platform.ts';
 export type { Random } from './random.ts';
-export { compileClientRe2, compileRe2, expandedSizeOf, translateToRe2 } from './re2.ts';
+export { compileClientRe2, compileRe2, expandedSizeOf, lastAlternationOf, translateToRe2 } from './re2.ts';
 export { Scheduler } from './scheduler.ts';
 export { Semaphore } from './semaphore.ts';
 export { shortText } from './short-text.ts';

@@ -58,3 +58,20 @@ export function expandedSizeOf(regularExpression: string): number {
   }
   return size + last;
 }
+
+/**
+ * Finds the last `|` at which a regular expression can be split into two with the same matches. Returns -1 if there is none.
+ * @param start the expression, which may be cut off anywhere
+ */
+export function lastAlternationOf(start: string): number {
+  let depth = 0;
+  let last = -1;
+  for (const { 0: token, index } of start.matchAll(tokens)) {
+    // Stop at a character class that is cut off, and at flags, which also apply to later alternatives.
+    if (/^\[\^?\]?$|^\[.*:\]$/s.test(token) || (token === '(' && depth === 0 && /^\(\?[\w-]*\)/.test(start.slice(index)))) break;
+    if (token === '(') depth++;
+    else if (token === ')') depth--;
+    else if (token === '|' && depth === 0) last = index;
+  }
+  return last;
+}

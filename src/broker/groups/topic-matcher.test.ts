@@ -31,3 +31,21 @@ test('a search through 20,000 topics does not block the event loop', async () =>
 test('an invalid regular expression is rejected with INVALID_REGULAR_EXPRESSION', async () => {
   await expect(matcherFor(1).prepare('(')).rejects.toMatchObject({ errorName: 'INVALID_REGULAR_EXPRESSION' });
 });
+
+/** The expression that librdkafka sends for a subscription to several patterns. */
+const joinedPatterns = (count: number) => Array.from({ length: count }, (_, index) => `(^(shop\\.europe\\.)?orders-${index}$)`).join('|');
+
+test('a subscription to 400 patterns finds the topics of each', async () => {
+  const matcher = matcherFor(450);
+
+  await matcher.prepare(joinedPatterns(400));
+
+  expect(matcher.match(joinedPatterns(400))).toHaveLength(400);
+});
+
+test.each([
+  { what: 'an error in its last pattern', pattern: `${joinedPatterns(100)}|(`, says: 'invalid regular expression' },
+  { what: 'more than 16,000 characters', pattern: joinedPatterns(600), says: 'subscribe to topics by name' },
+])('a subscription with $what is rejected', async ({ pattern, says }) => {
+  await expect(matcherFor(200).prepare(pattern)).rejects.toThrow(says);
+});

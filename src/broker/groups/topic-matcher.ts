@@ -1,5 +1,5 @@
-import { compileNamePattern, type MetadataImage } from '#metadata';
-import { BoundedMap, type Clock, getOrInsert, type Steps } from '#platform';
+import { compileNamePattern, type MetadataImage, splitNamePattern } from '#metadata';
+import { awaitLater, BoundedMap, type Clock, getOrInsert, type Steps } from '#platform';
 
 type TopicsImage = MetadataImage['topics'];
 
@@ -49,17 +49,21 @@ export class TopicMatcher {
 
   /** Starts a search. Unless the scheduler pauses it, the search finishes before this function returns. */
   #start(regularExpression: string, topics: TopicsImage): Evaluation {
-    const matches = compileNamePattern(regularExpression);
     const evaluation: Evaluation = { names: undefined, done: undefined };
     function* search(): Steps<undefined> {
-      const names: string[] = [];
-      for (const { name } of topics.all()) {
-        if (matches(name)) names.push(name);
+      const names = new Set<string>();
+      for (const part of splitNamePattern(regularExpression)) {
+        const matches = compileNamePattern(part);
         yield;
+        for (const { name } of topics.all()) {
+          if (matches(name)) names.add(name);
+          yield;
+        }
       }
-      evaluation.names = names;
+      evaluation.names = [...names];
     }
-    evaluation.done = this.#clock.scheduler.run(search());
+    const done = this.#clock.scheduler.run(search());
+    evaluation.done = done && awaitLater(done);
     return evaluation;
   }
 }
