@@ -92,9 +92,15 @@ test.each([
   'lz4',
   'zstd',
 ] as const)('a %s batch that decompresses to more than 100 times max.message.bytes is rejected', async (codec) => {
-  const bomb = build(codec, [{ value: Buffer.alloc(6_000_000) }]);
+  const bomb = build(codec, [{ value: Buffer.alloc(35_000_000) }]);
 
-  await expect(validate(bomb, { maxMessageBytes: 30_000 })).rejects.toThrow('larger than 4048576 bytes when decompressed');
+  await expect(validate(bomb, { maxMessageBytes: 330_000 })).rejects.toThrow('larger than 34048576 bytes when decompressed');
+});
+
+test('a topic with a small max.message.bytes accepts a batch that compresses very well', async () => {
+  const batch = build('zstd', [{ value: Buffer.alloc(31 * MiB) }]);
+
+  expect(await validate(batch, { maxMessageBytes: 10_000 })).toBe(batch);
 });
 
 const withWindow = (bytes: Buffer, windowLog: number) => zstdCompressSync(bytes, { params: { [constants.ZSTD_c_windowLog]: windowLog } });

@@ -22,6 +22,8 @@ import { checkBatchSize, type LogConfig } from '#storage';
 
 /** To limit the CPU time, a batch may decompress to this factor times `max.message.bytes`, plus 1 MiB. */
 const maxDecompressionRatio = 100;
+/** Every topic accepts this size, because producers do not know its `max.message.bytes`. It is the whole buffer of a Java producer. */
+const minDecompressedBytes = 32 * 1024 * 1024;
 
 /** The circumstances in which a batch is produced. */
 export interface RuleContext {
@@ -97,7 +99,7 @@ export function* checkStoredRecords(batch: RecordBatch, memory: MemoryLease, con
 }
 
 function maxDecompressedBytes({ config }: RuleContext): number {
-  return config.maxMessageBytes * maxDecompressionRatio + 1024 * 1024;
+  return Math.max(config.maxMessageBytes * maxDecompressionRatio + 1024 * 1024, minDecompressedBytes);
 }
 
 /** Applies the summary rules. Returns the checks that each record must still pass. */
