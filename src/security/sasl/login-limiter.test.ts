@@ -1,4 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
+import { sleep } from '#platform';
 import { FakeClock, settlePromises } from '#transport/testing.ts';
 import { type LoginAttempt, LoginLimiter, TooManyLoginsError } from './login-limiter.ts';
 
@@ -116,4 +117,21 @@ test('invented users do not evict the queue of another user, and are forgotten a
   expect(limiter.size).toBe(1);
   await clock.advance(2_500);
   expect(limiter.size).toBe(0);
+});
+
+test.each([
+  { firstCheckMs: 12_000, accepted: 5_000 },
+  { firstCheckMs: 16_000, accepted: 10 },
+])('of 5,000 clients that start together, $accepted log in if the first check takes $firstCheckMs ms', async ({
+  firstCheckMs,
+  accepted,
+}) => {
+  await guess(2);
+  const derived = sleep(clock, firstCheckMs).then(() => 'accepted');
+  const attempt = { user: 'alice', password: 'secret', source: '10.0.0.1' };
+
+  const outcomes = Promise.allSettled(Array.from({ length: 5_000 }, () => limiter.run(attempt, () => derived)));
+  await clock.advance(firstCheckMs);
+
+  expect((await outcomes).filter(({ status }) => status === 'fulfilled')).toHaveLength(accepted);
 });

@@ -6,9 +6,10 @@ import { KafkaError } from '#protocol';
 const burst = 10;
 /** After the burst, each wrong password delays the next check by this time. */
 const intervalMs = 250;
-/** Maximum wait in a queue. It is below the shortest timeout of a client: our own tries the next broker after 3 s. */
-const maxWaitMs = 2_500;
-const maxQueueLength = 1_000;
+/** Limits of a queue that wrong passwords delay. The wait is below the shortest timeout of a client: our own tries the next broker after 3 s. */
+const throttledLimits = { maxWaitMs: 2_500, maxLength: 1_000 };
+/** Limits of any other queue, as when many clients start together. The wait outlasts a check that waits for the users and for a slot. */
+const ordinaryLimits = { maxWaitMs: 15_000, maxLength: 10_000 };
 
 /** The password was not checked, because too many logins wait. Retriable: HTTP clients get status 429, Kafka clients are disconnected. */
 export class TooManyLoginsError extends KafkaError {
@@ -91,7 +92,7 @@ function keyOf(user: string, source: string): string {
 
 interface Waiter {
   /** Monotonic time. */
-  readonly deadline: number;
+  readonly queuedAt: number;
   resolve(): void;
   reject(error: Error): void;
 }
@@ -118,9 +119,9 @@ class LoginQueue {
   }
 
   async run<T>(guess: string | undefined, check: PasswordCheck<T>): Promise<T | undefined> {
-    if (this.#waiting.length >= maxQueueLength) throw new TooManyLoginsError();
+    if (this.#waiting.length >= this.#limits.maxLength) throw new TooManyLoginsError();
     await new Promise<void>((resolve, reject) => {
-      this.#waiting.push({ deadline: this.#clock.monotonic() + maxWaitMs, resolve, reject });
+      this.#waiting.push({ queuedAt: this.#clock.monotonic(), resolve, reject });
       this.#advance();
     });
     let result: T | undefined;
@@ -135,6 +136,11 @@ class LoginQueue {
     }
   }
 
+  /** A queue is throttled while wrong passwords have taken more than half of its tokens. */
+  get #limits(): typeof ordinaryLimits {
+    return this.#fullAt - this.#clock.monotonic() > (burst / 2) * intervalMs ? throttledLimits : ordinaryLimits;
+  }
+
   #countFailure(guess: string | undefined): void {
     if (guess !== undefined) {
       if (this.#wrong.has(guess)) return;
@@ -147,16 +153,17 @@ class LoginQueue {
   #advance(): void {
     const now = this.#clock.monotonic();
     const waiting = this.#waiting;
+    const { maxWaitMs } = this.#limits;
     while (waiting.length > 0) {
       if (this.#nextTokenAt() <= now) {
         this.#running += 1;
         waiting.shift()!.resolve();
-      } else if (waiting[0]!.deadline <= now) waiting.shift()!.reject(new TooManyLoginsError());
+      } else if (waiting[0]!.queuedAt + maxWaitMs <= now) waiting.shift()!.reject(new TooManyLoginsError());
       else break;
     }
     this.#timer?.cancel();
     if (waiting.length === 0 && this.#running > 0) return;
-    const wakeAt = waiting.length === 0 ? this.#fullAt : Math.min(this.#nextTokenAt(), waiting[0]!.deadline);
+    const wakeAt = waiting.length === 0 ? this.#fullAt : Math.min(this.#nextTokenAt(), waiting[0]!.queuedAt + maxWaitMs);
     if (wakeAt <= now) this.#onIdle();
     else this.#timer = this.#clock.after(wakeAt - now, () => this.#advance());
   }

@@ -18,7 +18,7 @@ async function startsOf(limits: { slots: number; slotsPerUser: number }, logins:
     slots.run({ source, user }, work).catch((error) => starts.push(error instanceof TooManyLoginsError ? `refused: ${login}` : error));
   }
   await settlePromises();
-  await clock.advance(10_000);
+  await clock.advance(15_000);
   return starts;
 }
 
@@ -34,8 +34,8 @@ test('a user name gets only its own slots, and its sources take turns', async ()
   expect(starts).toEqual(['0: A x', '0: A y', '1: A x', '2: B x', '3: A x']);
 });
 
-test('a login that gets no slot within 5 s is refused', async () => {
-  const starts = await startsOf({ slots: 1, slotsPerUser: 1 }, Array(7).fill('A x'));
+test('a login that gets no slot within 10 s is refused', async () => {
+  const starts = await startsOf({ slots: 1, slotsPerUser: 1 }, Array(12).fill('A x'));
 
-  expect(starts.slice(4)).toEqual(['4: A x', 'refused: A x', 'refused: A x']);
+  expect(starts.slice(9)).toEqual(['9: A x', 'refused: A x', 'refused: A x']);
 });

@@ -2,8 +2,8 @@ import { hash } from 'node:crypto';
 import { type Clock, getOrInsert, type Timer } from '#platform';
 import { type LoginAttempt, TooManyLoginsError } from './login-limiter.ts';
 
-/** Maximum wait for a slot. Together with the wait in `LoginLimiter`, it is below the login timeout of 10 s. */
-const maxWaitMs = 5_000;
+/** Maximum wait for a slot. kafkajs and the Java client wait as long for their first login. */
+const maxWaitMs = 10_000;
 
 export interface LoginSlotsOptions {
   readonly clock: Clock;
