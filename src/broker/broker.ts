@@ -162,7 +162,7 @@ export class Broker {
     const channel = new ControllerChannel({ client, clock, finder: { controller: findController } });
     // A retired broker never joins. It still leads its clients to the other brokers, also the command that cancels its retirement.
     const servesAsRetired = () => this.#membership.hasCaughtUpAsRetired;
-    const catchUpGate = new CatchUpGate(clock, servesAsRetired);
+    const catchUpGate = new CatchUpGate(clock, { isBypassed: servesAsRetired, log });
     this.#catchUpGate = catchUpGate;
 
     // Replicas and membership
@@ -206,7 +206,7 @@ export class Broker {
     this.#membership = membership;
     const status = membership.status;
     this.status = status;
-    this.#initGate = options.awaitsInit ? new CatchUpGate(clock, servesAsRetired) : undefined;
+    this.#initGate = options.awaitsInit ? new CatchUpGate(clock, { isBypassed: servesAsRetired, log, awaited: 'init file' }) : undefined;
     status.awaitsInit = this.#initGate !== undefined;
     const addresses = new ClientAddresses({
       nodeId,

@@ -94,6 +94,12 @@ export class FakeClient implements ClientConnection {
   readonly signal = this.#closed.signal;
   /** The times for which the broker has muted this connection. */
   readonly mutedMs: number[] = [];
+  readonly closeReasons: string[] = [];
+  blocksOthers = false;
+
+  explainClose(_kind: string, reason: string): void {
+    this.closeReasons.push(reason);
+  }
 
   mute(durationMs: number): void {
     this.mutedMs.push(durationMs);

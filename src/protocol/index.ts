@@ -81,6 +81,7 @@ export {
   encodeMessage,
   encodeWithPrefix,
   formatVersions,
+  InputLimitError,
   InputMeter,
   includesVersion,
   Message,

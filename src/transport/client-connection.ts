@@ -59,6 +59,14 @@ export interface ClientConnection {
    * frame again in a later tick, before any later request.
    */
   deferRequest?(): boolean;
+  /** Whether other clients wait for the memory from {@link reserveDecoded}. A long poll must then respond, or it loses its connection. */
+  readonly blocksOthers?: boolean;
+  /**
+   * Reports why the caller closes this connection, in the log and in the list of clients.
+   * @param kind the log has one line per kind and client address in 10 s
+   * @param reason continues "the client ...", and names a way out
+   */
+  explainClose(kind: string, reason: string): void;
   /** Closes the connection immediately. */
   destroy(): void;
   /** Calls `callback` once when the connection is closed, or immediately if it is closed already. Returns a function that removes it. */

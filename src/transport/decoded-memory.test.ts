@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { RawResponse } from './client-connection.ts';
+import type { ClientConnection, RawResponse } from './client-connection.ts';
 import { MemoryBudget } from './memory-budget.ts';
 import { settlePromises } from './testing.ts';
 import { requestFrame, startServer } from './testing-server.ts';
@@ -10,10 +10,12 @@ const MiB = 1024 * 1024;
 async function start() {
   const memory = new MemoryBudget(64 * MiB);
   const started = new Map<number, (response: RawResponse) => void>();
+  const connections = new Map<number, ClientConnection>();
   const server = await startServer({
     memory,
     onRequest: (frame, connection) => {
       const id = frame.readInt32BE(4);
+      connections.set(id, connection);
       return connection.reserveDecoded!(id >= 100 ? 25 * MiB : MiB) ? new Promise((resolve) => started.set(id, resolve)) : null;
     },
   });
@@ -27,7 +29,7 @@ async function start() {
     await settlePromises();
     await settlePromises();
   };
-  return { ...server, memory, send, respond, startedIds: () => [...started.keys()] };
+  return { ...server, memory, connections, send, respond, startedIds: () => [...started.keys()] };
 }
 
 test('a request with long lists waits for memory, later requests of its connection wait behind it, and smaller ones of others pass', async () => {
@@ -100,4 +102,14 @@ test('a request whose decoding has used up the tick starts in a later one, befor
   expect(events).toEqual(['deferred 1: true']);
 
   await expect.poll(() => events).toEqual(['deferred 1: true', 'started 1', 'started 2']);
+});
+
+test('a handler can see that others wait for the memory of its connection', async () => {
+  const { send, connections } = await start();
+  send(100);
+  expect(connections.get(100)!.blocksOthers).toBe(false);
+
+  send(101);
+
+  expect([100, 101].map((id) => connections.get(id)!.blocksOthers)).toEqual([true, false]);
 });

@@ -66,10 +66,14 @@ export class DecodedMemory {
     this.#blockingSince = undefined;
   }
 
+  /** Whether other connections wait for the memory of this one. */
+  get isBlocking(): boolean {
+    return this.#startedBytes + this.#nextBytes > 0 && this.#account.waitingCount > (this.isWaiting ? 1 : 0);
+  }
+
   /** Returns for how many milliseconds other connections have waited for the memory of this one. Called once per second. */
   measureBlocking(now: number): number {
-    const isBlocking = this.#startedBytes + this.#nextBytes > 0 && this.#account.waitingCount > (this.isWaiting ? 1 : 0);
-    this.#blockingSince = isBlocking ? (this.#blockingSince ?? now) : undefined;
+    this.#blockingSince = this.isBlocking ? (this.#blockingSince ?? now) : undefined;
     return now - (this.#blockingSince ?? now);
   }
 

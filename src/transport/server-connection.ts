@@ -216,6 +216,14 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
     return (this.#decoded ??= new DecodedMemory(this.#memory.decoded, () => this.#process())).reserve(bytes);
   }
 
+  get blocksOthers(): boolean {
+    return this.#decoded?.isBlocking === true;
+  }
+
+  explainClose(kind: string, reason: string): void {
+    this.#owner.logClientError(kind, this, `${reason}; closing the connection`);
+  }
+
   deferRequest(): boolean {
     if (this.#decoded?.isReserved) this.#waitsForTurn = !this.#owner.clock.scheduler.admit(this.#continue, this.principal.name);
     return this.#waitsForTurn;

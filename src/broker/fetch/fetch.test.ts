@@ -68,6 +68,20 @@ describe('Fetch', () => {
     expect(only(response).abortedTransactions).toEqual([]);
   });
 
+  test.each([
+    { blocksOthers: false, waitMs: 30_000 },
+    { blocksOthers: true, waitMs: 1_000 },
+  ])('a long poll ends after $waitMs ms if others wait for the memory of its request: $blocksOthers', async ({ blocksOthers, waitMs }) => {
+    const broker = await startWithOrdersTopic();
+    broker.client.blocksOthers = blocksOthers;
+    const startedAt = broker.world.nowMs;
+
+    const response = await broker.send(fetch, 12, buildFetchRequest(12, [{}], { maxWaitMs: 30_000 }));
+
+    expect(response.errorCode).toBe('NONE');
+    expect(broker.world.nowMs - startedAt).toBeCloseTo(waitMs, -3);
+  });
+
   test('while the memory for responses is used up, small batches are returned, and a large batch waits for memory', async () => {
     const broker = await startWithOrdersTopic();
     const { responses } = broker.memory;

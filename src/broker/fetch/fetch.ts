@@ -15,7 +15,7 @@ import { type CachedPartition, type FetchedPartition, needsClientAction, type Re
 import { findCompactionGapEnd } from './compaction-gap.ts';
 import { type FetchContext, isFullFetch, type PartitionResult } from './fetch-sessions.ts';
 import { selectPreferredReadReplica } from './preferred-read-replica.ts';
-import { ResponseMemory } from './response-memory.ts';
+import { maxHoldMs, mustEndLongPoll, ResponseMemory } from './response-memory.ts';
 
 type FetchResponseInput = ResponseInput<typeof fetch>;
 
@@ -23,10 +23,6 @@ type FetchResponseInput = ResponseInput<typeof fetch>;
 const maxHighWatermarkDelayMs = 5;
 /** Minimum time between two reads of the log for a fetch that waits for fetch.min.bytes. */
 const minRereadIntervalMs = 5;
-/**
- * A fetch that waits for fetch.min.bytes keeps its records in memory. At this interval, it checks whether other clients need the memory.
- */
-const maxHoldMs = 1000;
 /** Maximum number of partitions that one fetch reads at the same time. Node has four threads for reads and fsyncs. */
 const maxConcurrentReads = 4;
 const noRecords = Buffer.alloc(0);
@@ -118,7 +114,8 @@ async function readUntilDue(
     const bucketWaitMs = reading.awaitsBucket ? dependencies.configs.broker(image(), 'remote.fetch.max.wait.ms') : undefined;
     const dueAt = bucketWaitMs === undefined ? deadline : startedAt + bucketWaitMs;
     const isOver = dueAt <= now || plan.isSuperseded || plan.targets.size === 0 || caller.connection?.closed;
-    if (urgency === 'now' || reading.hasEnough || isOver || reading.memory.isContended || !caller.hasValidLogin) {
+    const isContended = reading.memory.isContended || mustEndLongPoll(caller.connection, now - startedAt);
+    if (urgency === 'now' || reading.hasEnough || isOver || isContended || !caller.hasValidLogin) {
       if (image().acls !== acls) await reading.removeForbidden();
       // Keep the connection open, because the client may be about to renew its session (KIP-368).
       if (!caller.hasValidLogin) reading.removeRecords();
@@ -133,7 +130,7 @@ async function readUntilDue(
       return buildResponse(plan, reading.reads, context, dependencies);
     }
     const holdsRecords = reading.bytes > 0;
-    await waitForChange(plan, holdsRecords ? Math.min(dueAt - now, maxHoldMs) : dueAt - now, context, dependencies);
+    await waitForChange(plan, Math.min(dueAt - now, maxHoldMs), context, dependencies);
     // Pause before the next read. Otherwise, a fetch that waits for fetch.min.bytes would read all its records again after each append.
     if (holdsRecords) await sleep(clock, Math.min(minRereadIntervalMs, Math.max(0, deadline - clock.monotonic())));
   }

@@ -7,6 +7,13 @@ import type { WaitingClient } from '../requests/caller.ts';
 const smallReadBytes = 64 * 1024;
 /** Maximum time that a fetch waits for memory. Then it gets a response without records, and the client repeats it. */
 const maxWaitMs = 10_000;
+/** Interval at which a waiting fetch checks whether other clients need the memory of its records or of its request. */
+export const maxHoldMs = 1000;
+
+/** Whether a long poll must end, because others wait for the memory of its request. It first waits a while, because clients fetch again at once. */
+export function mustEndLongPoll(connection: WaitingClient['connection'], waitedMs: number): boolean {
+  return waitedMs >= maxHoldMs && connection?.blocksOthers === true;
+}
 
 type SizedResult = ReadResult<{ readonly length: number }>;
 

@@ -1,4 +1,5 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
+import { silentLogger } from '#platform';
 import { type Api, decodeResponse, encodeRequest, type RequestInput, withDefaults } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { consumerGroupHeartbeat } from '#protocol/apis/consumer-group-heartbeat.ts';
@@ -118,4 +119,14 @@ test('a broker responds to ApiVersions before it has caught up with the metadata
   const response = await broker.done(send(apiVersions, 3, { clientSoftwareName: 'test', clientSoftwareVersion: '1' }));
 
   expect(decodeFrame(apiVersions, 3, response).errorCode).toBe('NONE');
+});
+
+test('a broker that closes connections during its start logs the reason once', async () => {
+  const broker = await TestBroker.start();
+  const info = vi.fn();
+  const gate = new CatchUpGate(broker.clock, { log: { ...silentLogger, info } });
+
+  await broker.done(Promise.all([gate.pass(new FakeClient()), gate.pass(new FakeClient())]));
+
+  expect(info).toHaveBeenCalledExactlyOnceWith(expect.anything(), expect.stringContaining('has applied the metadata log'));
 });

@@ -1,11 +1,19 @@
-import { type Clock, waitUpTo } from '#platform';
-import type { ClientConnection } from '#transport';
+import { type Clock, type Logger, LogLimiter, silentLogger, waitUpTo } from '#platform';
+import { brokerIdOf, type ClientConnection } from '#transport';
 
 /**
  * Maximum time that a request waits for this broker to catch up with the metadata log. A restarted broker usually catches up within a
  * second. Without a controller, it cannot catch up.
  */
 const maxCatchUpWaitMs = 3_000;
+
+interface CatchUpGateOptions {
+  /** True while requests may pass although nobody has opened the gate. */
+  readonly isBypassed?: () => boolean;
+  readonly log?: Logger;
+  /** What the broker waits for, for the log. */
+  readonly awaited?: 'metadata log' | 'init file';
+}
 
 /**
  * Delays Metadata requests until a restarted broker has caught up with the metadata log. Otherwise clients would get
@@ -15,12 +23,21 @@ export class CatchUpGate {
   readonly #clock: Clock;
   readonly #waiting = new Set<() => void>();
   readonly #isBypassed: () => boolean;
+  readonly #logRefusal: (connection: ClientConnection | undefined) => void;
   #isOpen = false;
 
-  /** @param isBypassed true while requests may pass although nobody has opened the gate */
-  constructor(clock: Clock, isBypassed: () => boolean = () => false) {
+  constructor(clock: Clock, { isBypassed = () => false, log = silentLogger, awaited = 'metadata log' }: CatchUpGateOptions = {}) {
     this.#clock = clock;
     this.#isBypassed = isBypassed;
+    const limiter = new LogLimiter(clock, { intervalMs: 60_000 });
+    // This is no warning, because clients meet it in any slow start, and retry.
+    this.#logRefusal = (connection) => {
+      if (limiter.admit())
+        log.info(
+          { remote: connection?.remote },
+          `refusing requests and closing their connections until this broker has applied the ${awaited}`,
+        );
+    };
   }
 
   get isOpen(): boolean {
@@ -39,6 +56,8 @@ export class CatchUpGate {
     this.#waiting.add(resolve);
     await waitUpTo(this.#clock, maxCatchUpWaitMs, promise, connection?.signal);
     this.#waiting.delete(resolve);
+    const isWaitingClient = connection === undefined || (!connection.closed && brokerIdOf(connection.principal) === undefined);
+    if (!this.isOpen && isWaitingClient) this.#logRefusal(connection);
     return this.isOpen;
   }
 }

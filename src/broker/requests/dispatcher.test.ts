@@ -51,7 +51,7 @@ describe('Request frames', () => {
     const broker = await TestBroker.start();
 
     expect(broker.dispatcher.dispatch(frame, broker.client)).toBe('close');
-    expect(broker.lines).toHaveLength(1);
+    expect(broker.client.closeReasons).toHaveLength(1);
   });
 
   test.each([

@@ -6,6 +6,7 @@ import {
   decodeRequestHeader,
   encodeResponse,
   encodeResponseInSteps,
+  InputLimitError,
   InputMeter,
   KafkaError,
   ProtocolError,
@@ -82,17 +83,21 @@ export class Dispatcher {
 
   /** Handles a request frame without its length prefix. Malformed frames and unsupported versions close the connection, as in Kafka. */
   dispatch(frame: Buffer, connection: ClientConnection): ResponseOrPromise {
-    const { clientLogins, clientProblems, log } = this.#options;
+    const { clientLogins } = this.#options;
     const intercepted = connection.restricted ? clientLogins.intercept(frame, connection) : undefined;
     if (intercepted !== undefined) return intercepted;
     // The client of a restricted connection may renew its session. Other logins, such as certificates, cannot be renewed.
-    if (!connection.restricted && !hasValidLogin(connection)) return 'close';
+    if (!connection.restricted && !hasValidLogin(connection)) {
+      connection.explainClose('login ended', `must log in again. ${connection.login!.whyInvalid()}`);
+      return 'close';
+    }
     try {
       return this.#dispatch(frame, connection);
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
-      log.warn({ remote: connection.remote, error: error.message }, 'client sent a malformed request, closing the connection');
-      clientProblems.addRefusal(connection.remote, `sent a malformed request: ${error.message}`);
+      if (error instanceof InputLimitError)
+        connection.explainClose('request limit', `exceeded a limit: ${error.message}. Split the request, or use more clients`);
+      else connection.explainClose('malformed request', `sent a malformed request: ${error.message}`);
       return 'close';
     }
   }
@@ -250,12 +255,11 @@ export class Dispatcher {
     );
   }
 
-  #rejectUnsupported({ apiKey, apiVersion, correlationId }: RequestHeader, { remote }: ClientConnection): RawResponse {
+  #rejectUnsupported({ apiKey, apiVersion, correlationId }: RequestHeader, connection: ClientConnection): RawResponse {
     const handler = this.#routes.get(apiKey)?.handler;
     if (apiKey === apiVersions.key) return encodeResponse(apiVersions, 0, correlationId, unsupportedApiVersions(handler!));
-    this.#options.log.warn({ remote, apiKey, apiVersion }, 'client requested an unsupported API or version, closing the connection');
-    this.#options.clientProblems.addRefusal(
-      remote,
+    connection.explainClose(
+      'unsupported request',
       handler === undefined
         ? `sent the unsupported request ${apiByKey(apiKey)!.name}`
         : `sent ${handler.api.name} in version ${apiVersion}, but this broker supports versions ${handler.versions.min} to ${handler.versions.max}`,

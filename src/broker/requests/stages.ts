@@ -65,7 +65,10 @@ function rejectClients(next: Serve, { isOnlyForBrokers }: StageDependencies, { a
   return (request) => {
     const { connection, brokerId } = request.context.caller;
     const isClient = request.origin === 'connection' && brokerId === undefined;
-    return isClient && isOnlyForBrokers(connection!.listener.name) ? 'close' : next(request);
+    if (!isClient || !isOnlyForBrokers(connection!.listener.name)) return next(request);
+    const reason = `sent ${api.name} to the listener ${connection!.listener.name}, which is only for brokers. Use a listener for clients`;
+    connection!.explainClose('controller listener', reason);
+    return 'close';
   };
 }
 
@@ -73,7 +76,7 @@ function rejectClients(next: Serve, { isOnlyForBrokers }: StageDependencies, { a
  * Waits until this broker has the metadata that a request needs: topics, features, or the ACLs of the client. After a timeout, it closes the
  * connection, so that the client tries another broker. Other requests fail with BROKER_NOT_AVAILABLE, which is retriable.
  */
-function awaitMetadata(next: Serve, { catchUpGate, authorizer, isFormed, log }: StageDependencies): Serve {
+function awaitMetadata(next: Serve, { catchUpGate, authorizer, isFormed }: StageDependencies): Serve {
   const mustWait = ({ origin, handler: { afterCatchUp, access, beforeFormed, location }, context }: Request): boolean => {
     if (origin === 'connection' && !beforeFormed && !isFormed()) return true;
     // The active controller always has the latest metadata.
@@ -81,12 +84,10 @@ function awaitMetadata(next: Serve, { catchUpGate, authorizer, isFormed, log }: 
     return afterCatchUp === true || (access !== 'anyone' && access !== 'broker' && authorizer.needsAcls(context.caller.principal));
   };
   const serveLater = async (request: Request): Promise<HandlerResult<Api>> => {
-    const { connection, remote } = request.context.caller;
+    const { connection } = request.context.caller;
     if ((await catchUpGate.pass(connection)) && isFormed()) return next(request);
-    const reason = 'this broker has not caught up with the metadata log yet';
-    if (request.origin !== 'connection') throw new KafkaError('BROKER_NOT_AVAILABLE', reason);
-    log.debug({ api: request.handler.api.name, remote }, `${reason}, closing a client connection`);
-    return 'close';
+    if (request.origin === 'connection') return 'close';
+    throw new KafkaError('BROKER_NOT_AVAILABLE', 'this broker has not caught up with the metadata log yet');
   };
   return (request) => (mustWait(request) ? serveLater(request) : next(request));
 }

@@ -3,7 +3,7 @@ import type { AcquiredRecords, ReadBatch } from '#coordinators';
 import { AbortedBatches, asKafkaError, batchesIn, type ErrorName, KafkaError } from '#protocol';
 import type { ShareFetchRequest } from '#protocol/apis/share-fetch.ts';
 import type { Partition, ReadResult } from '#replication';
-import { ResponseMemory } from '../fetch/response-memory.ts';
+import { maxHoldMs, mustEndLongPoll, ResponseMemory } from '../fetch/response-memory.ts';
 import type { Caller } from '../requests/caller.ts';
 import type { Context } from '../requests/handler.ts';
 import type { ShareDependencies } from '../services.ts';
@@ -117,11 +117,12 @@ export async function fetchUntilDue(
         }
       }
       const remainingMs = deadline - clock.monotonic();
+      isDue ||= mustEndLongPoll(caller.connection, clock.monotonic() - startedAt);
       if (isDue || remainingMs <= 0 || !mayReceive(caller, member.groupId)) {
         changes.close();
         return;
       }
-      await changes.wait(remainingMs);
+      await changes.wait(Math.min(remainingMs, maxHoldMs));
     }
   } finally {
     responseMemory.release();

@@ -83,7 +83,7 @@ export class ShareSessions {
     if (epoch !== finalEpoch && this.#partitionCount + added.length > maxSessionPartitions)
       throw new KafkaError(
         'SHARE_SESSION_LIMIT_REACHED',
-        `the share sessions of this broker have more than ${maxSessionPartitions} partitions`,
+        `the share sessions of this broker have more than ${maxSessionPartitions} partitions; use fewer share consumers, or add brokers`,
       );
     const usedAt = this.#options.clock.monotonic();
     if (epoch === firstEpoch) {

@@ -734,6 +734,20 @@ describe('share groups', () => {
     expect(new Set(others.map(({ errorCode, startOffset }) => `${errorCode} ${startOffset}`))).toEqual(new Set(['NONE -1']));
   });
 
+  test.each([
+    { blocksOthers: false, waitMs: 30_000 },
+    { blocksOthers: true, waitMs: 1_000 },
+  ])('a long poll ends after $waitMs ms if others wait for the memory of its request: $blocksOthers', async ({ blocksOthers, waitMs }) => {
+    await join('a');
+    broker.client.blocksOthers = blocksOthers;
+    const startedAt = broker.world.nowMs;
+
+    const response = await fetch('a', 0, { maxWaitMs: 30_000 });
+
+    expect(response.errorCode).toBe('NONE');
+    expect(broker.world.nowMs - startedAt).toBeCloseTo(waitMs, -3);
+  });
+
   test('the number of partitions in a share session is limited, even if the partitions do not exist', async () => {
     await join('a');
     const perRequest = 25;

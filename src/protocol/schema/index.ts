@@ -42,7 +42,7 @@ export {
   type ResponseInput,
   type ResponseOf,
 } from './message.ts';
-export { ProtocolError } from './protocol-error.ts';
+export { InputLimitError, ProtocolError } from './protocol-error.ts';
 export { Reader } from './reader.ts';
 export { maxBytesOfKind } from './string-kinds.ts';
 export { uuidWords, zeroUuid } from './uuid.ts';

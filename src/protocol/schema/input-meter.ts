@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { ProtocolError } from './protocol-error.ts';
+import { InputLimitError } from './protocol-error.ts';
 import { maxBytesOfKind, type StringKind } from './string-kinds.ts';
 
 /** Maximum number of list elements and tagged fields in a message. Clients send far fewer. */
@@ -38,21 +38,22 @@ export class InputMeter {
     return this.#elements * (elementBytes + this.#longIdLength) + 2 * this.#textLength;
   }
 
-  /** Counts the elements of a list before they are decoded. @throws ProtocolError if the message has too many */
+  /** Counts the elements of a list before they are decoded. @throws InputLimitError if the message has too many */
   addElements(count: number): void {
     this.#elements += count;
-    if (this.#elements > this.#maxElements) throw new ProtocolError(`the message has more than ${this.#maxElements} list elements`);
+    if (this.#elements > this.#maxElements) throw new InputLimitError(`the message has more than ${this.#maxElements} list elements`);
     this.#checkRepeatedIds();
   }
 
   /**
    * Counts a string, and returns the string to use in its place. A topic name that is too long gets a short stand-in, which is no valid
    * name either. Handlers therefore respond with their usual error for an invalid or unknown topic.
-   * @throws ProtocolError if the strings of the message are too long
+   * @throws InputLimitError if the strings of the message are too long
    */
   addString(kind: StringKind, text: string): string {
     this.#textLength += text.length;
-    if (this.#textLength > maxTextLength) throw new ProtocolError(`the strings of the message have more than ${maxTextLength} characters`);
+    if (this.#textLength > maxTextLength)
+      throw new InputLimitError(`the strings of the message have more than ${maxTextLength} characters`);
     if (kind === 'topicName') return text.length > maxBytesOfKind.topicName ? this.#replaceName(text) : text;
     if (kind !== 'text' && text.length > maxShortIdLength + this.#longIdLength) {
       this.#longIdLength = text.length - maxShortIdLength;
@@ -72,6 +73,6 @@ export class InputMeter {
     if (this.#elements * this.#longIdLength <= maxRepeatedIdLength) return;
     const allowed = Math.floor(maxRepeatedIdLength / this.#longIdLength);
     const length = maxShortIdLength + this.#longIdLength;
-    throw new ProtocolError(`the message has an id of ${length} characters, and therefore may have only ${allowed} list elements`);
+    throw new InputLimitError(`the message has an id of ${length} characters, and therefore may have only ${allowed} list elements`);
   }
 }

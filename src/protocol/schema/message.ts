@@ -44,7 +44,7 @@ export class Message<DecodedValue = unknown, InputValue = unknown> {
     try {
       return decode(reader) as DecodedValue;
     } catch (error) {
-      if (error instanceof ProtocolError) throw new ProtocolError(`${this.name} v${version}: ${error.message}`, { cause: error });
+      if (error instanceof ProtocolError) error.message = `${this.name} v${version}: ${error.message}`;
       throw error;
     }
   }

@@ -8,3 +8,6 @@ export class ProtocolError extends Error {
     this.name = 'ProtocolError';
   }
 }
+
+/** Error for a message that may be valid, but exceeds a limit of `InputMeter`. */
+export class InputLimitError extends ProtocolError {}

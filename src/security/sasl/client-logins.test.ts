@@ -1,4 +1,4 @@
-import { beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test, vi } from 'vitest';
 import { encodeRequest } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { heartbeat } from '#protocol/apis/heartbeat.ts';
@@ -81,6 +81,7 @@ function connect(host = '10.0.0.1') {
     onClose: () => () => {},
     signal: new AbortController().signal,
     mute: () => {},
+    explainClose: vi.fn(),
   };
   return connection satisfies ClientConnection;
 }
@@ -187,6 +188,7 @@ test('a session expires after connections.max.reauth.ms, unless the client logs 
 
   expect(logins.intercept(frameOf(heartbeat), connection)).toBe('close');
   expect(logins.counts).toEqual({ succeeded: 2, failed: 0, expired: 1 });
+  expect(connection.explainClose).toHaveBeenCalledWith('login ended', expect.stringContaining('connections.max.reauth.ms'));
   expect(audited).toEqual(['alice logged in with PLAIN']);
 });
 

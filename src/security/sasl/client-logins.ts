@@ -98,6 +98,10 @@ export class ClientLogins {
     }
     if (this.#options.clock.monotonic() < session.expiresAt) return undefined;
     this.counts.expired += 1;
+    connection.explainClose(
+      'login ended',
+      'must log in again. Its session has expired: see connections.max.reauth.ms and the lifetime of its token',
+    );
     return 'close';
   }
 

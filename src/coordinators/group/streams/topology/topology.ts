@@ -28,12 +28,13 @@ export function validateTopology({ epoch, subtopologies }: Topology): void {
     if (!isValid) throw new KafkaError('STREAMS_INVALID_TOPOLOGY', text);
   };
   require(epoch >= 0, `invalid topology epoch ${epoch}`);
-  require(subtopologies.length <= maxSubtopologies, `the topology has more than ${maxSubtopologies} subtopologies`);
+  require(subtopologies.length <=
+    maxSubtopologies, `the topology has more than ${maxSubtopologies} subtopologies; use group.protocol=classic`);
   const topicCount = subtopologies.reduce(
     (sum, { repartitionSinkTopics }) => sum + repartitionSinkTopics.length,
     [...requiredTopics({ subtopologies })].length,
   );
-  require(topicCount <= maxTopics, `the topology uses ${topicCount} topics, but the maximum is ${maxTopics}`);
+  require(topicCount <= maxTopics, `the topology uses ${topicCount} topics, but the maximum is ${maxTopics}; use group.protocol=classic`);
   const ids = new Set<string>();
   for (const { subtopologyId, sourceTopics, sourceTopicRegex, repartitionSourceTopics, ...subtopology } of subtopologies) {
     require(subtopologyId.length <= maxSubtopologyIdLength, `a subtopology id has more than ${maxSubtopologyIdLength} characters`);
