@@ -28,7 +28,7 @@ const defaultPageRecords = 100;
 const defaultPageBytes = 1024 * 1024;
 const maxPageWaitMs = 5 * 60_000;
 /**
- * Maximum number of partitions per request. The cursor must fit into a header, because an EventSource sends it in one, and Node accepts
+ * Maximum number of partitions per request. The cursor must fit into a header, because an EventSource sends it in one, and many proxies accept
  * only 16 KiB of headers.
  */
 export const maxPartitions = 1_000;

@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import type { Clock } from '#platform';
-import type { MemoryAccount } from '#transport';
+import { connectionOf, type MemoryAccount } from '#transport';
 import type { DecodedResults } from '../schemas/decoded-memory.ts';
 
 /** Time without reads of the client after which the records in memory are freed. */
@@ -43,7 +43,13 @@ export class StreamOutput {
     const { promise, resolve } = Promise.withResolvers<void>();
     const slowTimer = this.#clock.after(slowClientMs, onSlow);
     const stallTimer = this.#clock.every(stalledClientMs, () => {
-      if (this.#memory.isScarce || this.#decoded?.isBlocking) response.destroy();
+      if (!this.#memory.isScarce && !this.#decoded?.isBlocking) return;
+      if (response.socket)
+        connectionOf(response.socket)?.explainClose(
+          'unread HTTP response',
+          'has stopped reading its stream of records while memory is scarce',
+        );
+      response.destroy();
     });
     response.once('drain', resolve).once('close', resolve);
     this.#memory.add(bytes);

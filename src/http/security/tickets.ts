@@ -9,7 +9,7 @@ export interface Ticket {
   readonly authorization: string | undefined;
 }
 
-/** Maximum length of a ticket, because Node limits the headers of a request to 16 KiB. */
+/** Maximum length of a ticket, because proxies limit the length of a URL. */
 const maxTicketLength = 8_000;
 /** Key id of tickets without a login. */
 const openKeyId = 'open';

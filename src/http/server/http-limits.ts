@@ -9,7 +9,10 @@ export interface HttpLimits {
   headersTimeoutMs: number;
   /** Timeout for receiving the whole request, including the body. After the timeout, the client gets status 408. */
   requestTimeoutMs: number;
-  /** Time after which idle connections are closed. */
+  /**
+   * Time after which idle connections are closed. A pool or proxy must close first, or its next request may fail. Go keeps a connection for
+   * 90 s, OkHttp for 300 s, and Google's load balancer for 600 s.
+   */
   keepAliveTimeoutMs: number;
   /** Time after which a connection is closed if the client does not read its response. */
   sendTimeoutMs: number;
@@ -23,7 +26,7 @@ export const defaultHttpLimits: HttpLimits = {
   bodyBytes: 4 * 1024 * 1024,
   headersTimeoutMs: 15_000,
   requestTimeoutMs: 60_000,
-  keepAliveTimeoutMs: 75_000,
+  keepAliveTimeoutMs: 620_000,
   sendTimeoutMs: 30_000,
   memoryTimeoutMs: 10_000,
   checkIntervalMs: 1_000,

@@ -1,6 +1,6 @@
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { Socket } from 'node:net';
-import type { MemoryAccount } from '#transport';
+import { connectionOf, type MemoryAccount } from '#transport';
 import { HttpProblem } from '../errors/problem.ts';
 import { type ProblemFormat, securityHeaders } from '../errors/problem-format.ts';
 import { hasStreamedBody } from '../request/streamed-bodies.ts';
@@ -8,11 +8,15 @@ import { apiOfUrl } from '../route-table.ts';
 import type { HttpLimits } from './http-limits.ts';
 import { PipelinedRequests } from './pipelined-requests.ts';
 
+/** Maximum size of the URL and the headers, as in nginx. A login proxy may send a token of 12 KiB twice: as a header and as a cookie. */
+const maxHeaderBytes = 32 * 1024;
+
 /** Creates the HTTP server. It does not listen on a port. Pass each socket to it with `server.emit('connection', socket)`. */
 export function createHttpServer(handle: RequestListener, { limits, memory }: { limits: HttpLimits; memory: MemoryAccount }): Server {
   const requests = new PipelinedRequests(handle, memory);
   const server = createServer(
     {
+      maxHeaderSize: maxHeaderBytes,
       headersTimeout: limits.headersTimeoutMs,
       requestTimeout: limits.requestTimeoutMs,
       keepAliveTimeout: limits.keepAliveTimeoutMs,
@@ -24,7 +28,9 @@ export function createHttpServer(handle: RequestListener, { limits, memory }: { 
   );
   server.setTimeout(limits.sendTimeoutMs, (socket) => {
     // A request may take longer than the timeout. Close only idle connections, and connections whose client does not read.
-    if (!requests.isBusy(socket) || socket.writableLength > 0) socket.destroy();
+    const isUnread = socket.writableLength > 0;
+    if (isUnread) connectionOf(socket)?.explainClose('unread HTTP response', 'has stopped reading its HTTP response');
+    if (isUnread || !requests.isBusy(socket)) socket.destroy();
   });
   // Serve requests with an unknown Expect header. Node would respond with an empty 417.
   server.on('checkExpectation', handle);
@@ -45,6 +51,7 @@ function rejectMalformedRequest(socket: Socket, error: MalformedRequest, { conte
     return;
   }
   const [status, problem] = malformedRequestError(error.code);
+  if (problem.status !== 400) connectionOf(socket)?.explainClose(status, `got HTTP status ${status}`);
   const body = serialize(problem);
   const headers = { 'content-type': contentType, 'content-length': Buffer.byteLength(body), connection: 'close', ...securityHeaders };
   const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
@@ -54,8 +61,18 @@ function rejectMalformedRequest(socket: Socket, error: MalformedRequest, { conte
 
 function malformedRequestError(code: string | undefined): [status: string, problem: HttpProblem] {
   if (code === 'ERR_HTTP_REQUEST_TIMEOUT')
-    return ['408 Request Timeout', new HttpProblem(408, 'REQUEST_TIMED_OUT', 'The request took too long to arrive.')];
+    return [
+      '408 Request Timeout',
+      new HttpProblem(408, 'REQUEST_TIMED_OUT', 'The request took too long to arrive. Send less data in a request.'),
+    ];
   if (code === 'HPE_HEADER_OVERFLOW')
-    return ['431 Request Header Fields Too Large', new HttpProblem(431, 'INVALID_REQUEST', 'The headers are too large.')];
+    return [
+      '431 Request Header Fields Too Large',
+      new HttpProblem(
+        431,
+        'INVALID_REQUEST',
+        `The URL and the headers are larger than ${maxHeaderBytes} bytes. Send fewer cookies, or a smaller token.`,
+      ),
+    ];
   return ['400 Bad Request', new HttpProblem(400, 'INVALID_REQUEST', 'This is not a valid HTTP request.')];
 }

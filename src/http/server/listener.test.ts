@@ -250,6 +250,30 @@ test.each([
   expect(await readUntilClosed(socket)).toContain(`HTTP/1.1 400 Bad Request\r\ncontent-type: ${contentType}`);
 });
 
+test('a proxy may send a token of 12 KiB in two headers, and keep its connection for 600 s', async () => {
+  const { port } = await startHttpServer();
+  const token = 'x'.repeat(12 * 1024);
+
+  const response = await fetch(`http://127.0.0.1:${port}/healthz`, { headers: { 'x-forwarded-access-token': token, cookie: token } });
+
+  expect([response.status, response.headers.get('keep-alive')]).toEqual([200, 'timeout=620']);
+});
+
+test.each([
+  { pipelined: 20, isServed: true },
+  { pipelined: 100, isServed: false },
+])('while the memory for HTTP is used up, $pipelined pipelined requests are served: $isServed', async ({ pipelined, isServed }) => {
+  const memory = new MemoryBudget(1024 * 1024);
+  memory.http.add(memory.http.limitBytes);
+  const { port } = await startHttpServer({ memory });
+  const socket = connect(port, '127.0.0.1');
+  const request = 'GET /healthz HTTP/1.1\r\nHost: localhost\r\n';
+
+  socket.write(`${`${request}\r\n`.repeat(pipelined - 1)}${request}Connection: close\r\n\r\n`);
+
+  expect((await readUntilClosed(socket)).match(/200 OK/g)?.length === pipelined).toBe(isServed);
+});
+
 test('a request whose headers exceed the size limit gets status 431', async () => {
   const { port } = await startHttpServer();
   const socket = connect(port, '127.0.0.1');

@@ -1,7 +1,7 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { getOrInsert } from '#platform';
-import type { MemoryAccount } from '#transport';
+import { connectionOf, type MemoryAccount } from '#transport';
 import { rememberOrder } from '../request/connection-order.ts';
 import { onResponseEnd } from '../request/response-end.ts';
 
@@ -9,6 +9,8 @@ import { onResponseEnd } from '../request/response-end.ts';
 const maxRequestsInProgress = 5;
 /** Estimated memory of a request that waits. Node parses all requests that arrive together, so thousands can wait. */
 const waitingRequestBytes = 4096;
+/** Number of requests of a connection that may wait even while the memory is used up. They take as much as one small body. */
+const minWaitingRequests = 16;
 
 interface ConnectionRequests {
   inProgress: number;
@@ -45,7 +47,12 @@ export class PipelinedRequests {
     connection.waiting.push([request, response]);
     this.#memory.add(waitingRequestBytes);
     socket.pause();
-    if (this.#memory.isFull) socket.destroy();
+    if (!this.#memory.isFull || connection.waiting.length <= minWaitingRequests || socket.destroyed) return;
+    connectionOf(socket)?.explainClose(
+      'HTTP pipeline',
+      'has pipelined too many HTTP requests while the memory is used up. Send fewer at a time',
+    );
+    socket.destroy();
   };
 
   /** Whether the connection has requests that are being handled. */
