@@ -395,7 +395,7 @@ export class TestBroker {
   }
 
   /** Creates a dispatcher with other handlers and the services of this broker. */
-  createDispatcher(handlers: readonly Handler[], more: Partial<Pick<DispatcherOptions, 'onFatalError' | 'catchUpGate'>> = {}): Dispatcher {
+  createDispatcher(handlers: readonly Handler[], more: Partial<DispatcherOptions> = {}): Dispatcher {
     return new Dispatcher({ ...this.#dispatcherOptions, handlers, ...more });
   }
 

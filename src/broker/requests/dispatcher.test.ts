@@ -526,3 +526,16 @@ test('a request has no effect until the connection has reserved the memory that 
   await broker.send(metadata, 9, request, client);
   expect(broker.sent).toHaveLength(1);
 });
+
+test.each([
+  { isForBrokers: true, whyInvalid: undefined, says: 'Use a listener for clients' },
+  { isForBrokers: false, whyInvalid: 'The certificate has expired', says: 'The certificate has expired' },
+])('a refused client is reported with the reason: $says', async ({ isForBrokers, whyInvalid, says }) => {
+  const broker = await TestBroker.start();
+  const dispatcher = broker.createDispatcher(broker.dispatcher.handlers, { isOnlyForBrokers: () => isForBrokers });
+  broker.client.login = { principal: broker.client.principal, whyInvalid: () => whyInvalid };
+  const frame = Buffer.concat(encodeRequest(metadata, 12, { correlationId: 1, clientId: 'c' }, { topics: [] })).subarray(4);
+
+  expect(await dispatcher.dispatch(frame, broker.client)).toBe('close');
+  expect(broker.client.closeReasons).toEqual([expect.stringContaining(says)]);
+});

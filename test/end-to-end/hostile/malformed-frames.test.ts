@@ -202,3 +202,10 @@ test('random frames, malformed requests and incomplete large frames do not incre
   for (const connection of idle) connection.close();
   expect(cluster.isRunning(1)).toBe(true);
 });
+
+test('the log explains why a limit has closed an HTTP connection', async () => {
+  const response = await fetch(cluster.url(1, '/healthz'), { headers: { cookie: 'x'.repeat(40_000) } });
+
+  expect(await response.text()).toContain('Send fewer cookies');
+  await expect.poll(() => cluster.stderr(1)).toContain('got HTTP status 431 Request Header Fields Too Large; closing the connection');
+});

@@ -164,3 +164,9 @@ test.each([
 ])('a topology above a limit is rejected: $says', ({ subtopologies, says }) => {
   expect(() => validateTopology({ epoch: 0, subtopologies })).toThrow(says);
 });
+
+test('a topology may have 1,000 subtopologies with 10 topics each', () => {
+  const subtopologies = names(1000).map((id) => createSubtopology(id, { sources: names(10).map((name) => `${id}-${name}`) }));
+
+  expect(() => validateTopology({ epoch: 0, subtopologies })).not.toThrow();
+});
