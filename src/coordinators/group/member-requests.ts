@@ -48,7 +48,10 @@ export class MemberRequests {
     if (!(existing instanceof StreamsGroup && existing.isEmpty)) assertAcceptsConsumers(existing);
     const join = parseJoinRequest(request, caller, apiVersion);
     if (existing instanceof ConsumerGroup && !existing.isEmpty) {
-      joinWithClassicProtocol(new ConsumerGroupDraft(existing, builder), join, this.#fence);
+      const draft = new ConsumerGroupDraft(existing, builder);
+      joinWithClassicProtocol(draft, join, this.#fence);
+      // A static member may have replaced the last member with the consumer protocol.
+      if (join.groupInstanceId !== null) this.convertToClassicIfPossible(draft);
       return builder.decision();
     }
     const group = existing instanceof ClassicGroup ? existing : new ClassicGroup(request.groupId, scope.now.wall);
@@ -177,17 +180,14 @@ function assertAcceptsConsumers(group: Group | undefined): void {
 }
 
 /**
- * Processes LeaveGroup for one member of a consumer group: a classic protocol member, or a static member that a tool removes by its
- * instance id.
+ * Processes LeaveGroup for one member of a consumer group: a classic protocol member, or any member that an admin removes.
  * @returns the error for this member, or NONE
  */
 function leaveConsumerGroup(draft: ConsumerGroupDraft, { memberId, groupInstanceId }: LeavingMember): ErrorName {
   const { group } = draft;
   try {
     const id = memberId === '' && groupInstanceId !== null ? (group.memberIdByInstanceId.get(groupInstanceId) ?? '') : memberId;
-    const member = group.member(id, groupInstanceId);
-    if (groupInstanceId === null && member.classic === undefined) return 'UNKNOWN_MEMBER_ID';
-    removeMember(draft, member);
+    removeMember(draft, group.member(id, groupInstanceId));
     return 'NONE';
   } catch (error) {
     return asKafkaError(error).errorName;

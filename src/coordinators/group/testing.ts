@@ -10,7 +10,11 @@ import {
 } from '#protocol/apis/consumer-group-heartbeat.ts';
 import { type JoinGroupRequestInput, type JoinGroupResponseInput, joinGroup } from '#protocol/apis/join-group.ts';
 import { type SyncGroupRequestInput, type SyncGroupResponseInput, syncGroup } from '#protocol/apis/sync-group.ts';
-import { type ConsumerProtocolSubscriptionInput, consumerProtocolSubscription } from '#protocol/stored/consumer-protocol.ts';
+import {
+  type ConsumerProtocolSubscriptionInput,
+  consumerProtocolAssignment,
+  consumerProtocolSubscription,
+} from '#protocol/stored/consumer-protocol.ts';
 import { type Decide, type DecisionContext, type EndTransactionMarker, StateMemory } from '../runtime/index.ts';
 import type { GroupConfig, StreamsGroupConfig } from './config.ts';
 import type { GroupDecision, TopicsImage } from './decision-builder.ts';
@@ -409,4 +413,10 @@ export function topicIdOf(topic: string): string {
 export function encodeSubscription(value: Partial<ConsumerProtocolSubscriptionInput> & { topics: readonly string[] }, version = 1): Buffer {
   const body = encodeMessage(consumerProtocolSubscription, version, { ownedPartitions: [], ...value });
   return Buffer.concat([Buffer.from([0, version]), body]);
+}
+
+/** Encodes a consumer's assignment, as sent in SyncGroup. */
+export function encodeAssignment(topic: string, partitions: readonly number[], userData: Buffer | null = null): Buffer {
+  const body = encodeMessage(consumerProtocolAssignment, 1, { assignedPartitions: [{ topic, partitions }], userData });
+  return Buffer.concat([Buffer.from([0, 1]), body]);
 }

@@ -24,6 +24,12 @@ import { restartConsumerSession } from './sessions.ts';
  */
 export function joinWithClassicProtocol(draft: ConsumerGroupDraft, join: JoinRequest, fence: RemoveTimedOutMember): void {
   const { builder, groupId } = draft;
+  const { canConvertToClassicGroup, canConvertToConsumerGroup } = builder.services.config;
+  if (!canConvertToClassicGroup && !canConvertToConsumerGroup)
+    throw new KafkaError(
+      'INCONSISTENT_GROUP_PROTOCOL',
+      `group ${groupId} is a consumer group, and group.consumer.migration.policy is disabled: set group.protocol=consumer`,
+    );
   checkProtocols(draft.group, join);
   const subscription = decodeSubscription(join.protocols[0]!.metadata);
   if (subscription === undefined)
@@ -45,6 +51,7 @@ export function joinWithClassicProtocol(draft: ConsumerGroupDraft, join: JoinReq
     rackId: subscription.rackId ?? previous.rackId,
     rebalanceTimeoutMs: join.rebalanceTimeoutMs,
     subscribedTopicNames: subscription.topics,
+    subscribedTopicRegex: null,
     classic: { sessionTimeoutMs: join.sessionTimeoutMs, protocols: join.protocols },
   };
   const owned = toAssignment(
@@ -135,7 +142,7 @@ export function encodeClassicAssignment(assignment: Assignment, { metadata }: Me
     const topic = topics.byId(topicId);
     return topic === undefined ? [] : [{ topic: topic.name, partitions }];
   });
-  const body = encodeMessage(consumerProtocolAssignment, version, { assignedPartitions, userData: Buffer.alloc(0) });
+  const body = encodeMessage(consumerProtocolAssignment, version, { assignedPartitions, userData: null });
   return Buffer.concat([Buffer.from([0, version]), body]);
 }
 

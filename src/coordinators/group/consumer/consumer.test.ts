@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { KafkaError } from '#protocol';
-import { createTopics, encodeSubscription, TestCoordinator, topicIdOf } from '../testing.ts';
+import { createTopics, encodeAssignment, encodeSubscription, TestCoordinator, topicIdOf } from '../testing.ts';
 import { TestConsumer } from './testing.ts';
 
 const groupStateOf = (groups: TestCoordinator) => groups.get((core) => core.describeConsumerGroup('readers')).groupState;
@@ -40,6 +40,18 @@ describe('assignments of a consumer group', () => {
 
     expect([...a.partitions, ...b.partitions].sort()).toEqual([0, 1, 2, 3, 4, 5]);
     expect(groupStateOf(groups)).toBe('Stable');
+  });
+
+  test('ConsumerGroupDescribe lists a partition for its owner until the owner has revoked it', () => {
+    const groups = new TestCoordinator();
+    const [a] = createStableGroup(groups, ['a']) as [TestConsumer];
+    const described = () => groups.get((core) => core.describeConsumerGroup('readers')).members[0]!.assignment.topicPartitions;
+    new TestConsumer(groups, 'b').heartbeat();
+
+    a.heartbeat(); // the response revokes three partitions
+    expect(described()).toMatchObject([{ partitions: [0, 1, 2, 3, 4, 5] }]);
+    a.heartbeat();
+    expect(described()).toMatchObject([{ partitions: a.partitions }]);
   });
 
   test('a heartbeat response contains the assignment only if it has changed or the request contains all fields', () => {
@@ -170,6 +182,13 @@ describe('subscriptions by regular expression', () => {
     expect(groups.records.filter(({ kind }) => kind === 'regex').at(-1)!.value).toBeNull();
   });
 
+  test('a member can join with only an empty regular expression, and gets no partitions', () => {
+    const a = new TestConsumer(new TestCoordinator(), 'a');
+
+    expect(a.heartbeat(readsPattern(''))).toBe('NONE');
+    expect(a.owned).toEqual({});
+  });
+
   test('a heartbeat with an invalid regular expression is rejected', () => {
     const groups = new TestCoordinator();
 
@@ -205,6 +224,17 @@ describe('removal and fencing of consumer group members', () => {
     groups.advance(46_000);
 
     expect(groups.get((core) => core.describeConsumerGroup('readers')).members).toEqual([]);
+  });
+
+  test('an admin can remove a dynamic member with LeaveGroup', () => {
+    const groups = new TestCoordinator();
+    const [a, b] = createStableGroup(groups, ['a', 'b']) as [TestConsumer, TestConsumer];
+
+    expect(groups.leave('b')).toBe('NONE');
+    a.heartbeat();
+
+    expect(a.partitions).toHaveLength(6);
+    expect(b.heartbeat()).toBe('UNKNOWN_MEMBER_ID');
   });
 
   test('a member that sends no heartbeats is removed after its session timeout', () => {
@@ -386,6 +416,27 @@ describe('static members of a consumer group', () => {
     expect(one.heartbeat()).toBe('FENCED_INSTANCE_ID');
   });
 
+  test.each([
+    { serverAssignor: 'range', newEpochs: 1, counts: [4, 2] },
+    { serverAssignor: 'uniform', newEpochs: 0, counts: [3, 3] },
+  ])('static members that restart with the assignor $serverAssignor get $counts partitions', ({ serverAssignor, newEpochs, counts }) => {
+    const groups = new TestCoordinator({ topics: createTopics({ orders: 3, bills: 3 }) });
+    const start = (options: { serverAssignor?: string }) => {
+      const clients = ['a', 'b'].map((name) => new TestConsumer(groups, `${name} ${groups.log.length}`, name));
+      for (let round = 0; round < 4; round++)
+        for (const client of clients) client.heartbeat({ subscribedTopicNames: ['orders', 'bills'], ...options });
+      return clients;
+    };
+    const first = start({});
+    const { epoch } = first[0]!;
+    for (const client of first) client.heartbeat({ memberEpoch: -2 });
+
+    const restarted = start({ serverAssignor });
+
+    expect(restarted.map(({ owned }) => Object.values(owned).flat().length)).toEqual(counts);
+    expect(restarted[0]!.epoch).toBe(epoch + newEpochs);
+  });
+
   test('a second client cannot use the instance id of a static member that has not left', () => {
     const groups = new TestCoordinator();
     new TestConsumer(groups, 'one', 'one').heartbeat();
@@ -479,11 +530,7 @@ describe('conversion between classic group and consumer group', () => {
     ];
     const first = groups.join({ protocols: cooperative([]) }).response!.memberId;
     groups.join({ memberId: first, protocols: cooperative([]) });
-    // ConsumerProtocolAssignment version 1 with partitions 0 to 5 of topic orders
-    const all = Buffer.from(
-      `0001${'00000001'}0006${Buffer.from('orders').toString('hex')}00000006${[0, 1, 2, 3, 4, 5].map((i) => `0000000${i}`).join('')}ffffffff`,
-      'hex',
-    );
+    const all = encodeAssignment('orders', [0, 1, 2, 3, 4, 5]);
     groups.sync({ memberId: first, generationId: 1, assignments: [{ memberId: first, assignment: all }] });
 
     const b = new TestConsumer(groups, 'b');
@@ -494,7 +541,7 @@ describe('conversion between classic group and consumer group', () => {
     let joined = groups.join({ memberId: first, protocols: cooperative([0, 1, 2, 3, 4, 5]) }).response!;
     expect(joined).toMatchObject({ errorCode: 'NONE', generationId: 1, leader: '', protocolName: 'cooperative-sticky' });
     const kept = groups.sync({ memberId: first, generationId: 1 }).response!.assignment;
-    expect(kept.length).toBeLessThan(all.length);
+    expect(kept).toEqual(encodeAssignment('orders', [0, 1, 2]));
     expect(b.heartbeat()).toBe('NONE');
     expect(b.partitions).toEqual([]);
     expect(groups.heartbeat(first, 1)).toBe('REBALANCE_IN_PROGRESS');
@@ -541,6 +588,50 @@ describe('conversion between classic group and consumer group', () => {
 
     expect(groups.consumerHeartbeat('b', 0).error?.errorName).toBe('GROUP_ID_NOT_FOUND');
     expect(memberIds.map((memberId) => groups.heartbeat(memberId, generationId))).toEqual(['NONE', 'NONE']);
+  });
+
+  test.each([
+    { userData: 'tasks', expected: 'GROUP_ID_NOT_FOUND', type: 'classic' },
+    { userData: '', expected: 'NONE', type: 'consumer' },
+  ])('joining a classic group whose assignment has the user data $userData returns $expected', ({ userData, expected, type }) => {
+    const groups = new TestCoordinator();
+    const { memberId } = groups.join({ groupInstanceId: 'a' }).response!;
+    const assignment = encodeAssignment('orders', [0], Buffer.from(userData));
+    groups.sync({ memberId, generationId: 1, assignments: [{ memberId, assignment }] });
+
+    expect(new TestConsumer(groups, 'b').heartbeat()).toBe(expected);
+    expect(groups.get((core) => core.listGroups())).toMatchObject([{ type }]);
+  });
+
+  test('with group.consumer.migration.policy=disabled, a classic member can join a consumer group only if it is empty', () => {
+    const groups = new TestCoordinator({ config: { canConvertToConsumerGroup: false, canConvertToClassicGroup: false } });
+    new TestConsumer(groups, 'a', 'one').heartbeat();
+
+    for (const groupInstanceId of [null, 'one', 'two'])
+      expect(groups.join({ groupInstanceId }).error?.errorName).toBe('INCONSISTENT_GROUP_PROTOCOL');
+    groups.leave('a');
+    expect(groups.join({ groupInstanceId: 'one' }).response?.errorCode).toBe('NONE');
+  });
+
+  test('a static member that restarts with the classic protocol loses its regular expression', () => {
+    const groups = new TestCoordinator({ topics: createTopics({ orders: 2, bills: 2 }) });
+    new TestConsumer(groups, 'a', 'one').heartbeat({ subscribedTopicRegex: 'b.*' });
+    new TestConsumer(groups, 'b').heartbeat({ subscribedTopicNames: [] });
+
+    const { memberId, generationId } = groups.join({ groupInstanceId: 'one' }).response!;
+
+    expect(groups.sync({ memberId, generationId: generationId! }).response!.assignment).toEqual(encodeAssignment('orders', [0, 1]));
+  });
+
+  test('a consumer group becomes a classic group when its last static member restarts with the classic protocol', () => {
+    const groups = new TestCoordinator();
+    new TestConsumer(groups, 'a', 'one').heartbeat();
+
+    const { memberId } = groups.join({ groupInstanceId: 'one' }).response!;
+    groups.advance(1);
+
+    expect(groups.join({ memberId, groupInstanceId: 'one' }).response).toMatchObject({ errorCode: 'NONE', leader: memberId });
+    expect(groups.failover().get((core) => core.listGroups())).toMatchObject([{ type: 'classic' }]);
   });
 
   test('a classic group whose subscriptions cannot be decoded is not converted to a consumer group', () => {

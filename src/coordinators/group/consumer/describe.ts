@@ -1,5 +1,5 @@
 import type { TopicsImage } from '../decision-builder.ts';
-import { type DescribedAssignment, describeAssignment, emptyAssignment } from '../modern/assignment.ts';
+import { type DescribedAssignment, describeAssignment, emptyAssignment, mergeAssignments } from '../modern/assignment.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import { selectAssignor } from './draft.ts';
 
@@ -40,7 +40,7 @@ export function describeConsumerGroup(group: ConsumerGroup, topics: TopicsImage)
       clientHost: member.clientHost,
       subscribedTopicNames: member.subscribedTopicNames,
       subscribedTopicRegex: member.subscribedTopicRegex ?? '',
-      assignment: describeAssignment(member.assigned, topics),
+      assignment: describeAssignment(mergeAssignments(member.assigned, member.pendingRevocation), topics),
       targetAssignment: describeAssignment(group.targetAssignments.get(member.memberId) ?? emptyAssignment, topics),
       memberType: member.classic === undefined ? 1 : 0,
     })),

@@ -69,12 +69,11 @@ export class ConsumerGroupDraft extends ModernGroupDraft<ConsumerGroup, Consumer
   }
 }
 
-/** Selects the server-side assignor that most members of the group request. */
+/** Selects the server-side assignor that most members of the group request. The default assignor wins a tie. */
 export function selectAssignor(group: ConsumerGroup): Assignor {
   const votes = new Map<string, number>();
   for (const { serverAssignor } of group.members.values())
     if (serverAssignor !== null) votes.set(serverAssignor, (votes.get(serverAssignor) ?? 0) + 1);
-  let most: [string, number] | undefined;
-  for (const vote of votes) if (most === undefined || vote[1] > most[1]) most = vote;
-  return assignors.find(({ name }) => name === most?.[0]) ?? defaultAssignor;
+  const votesFor = ({ name }: Assignor) => votes.get(name) ?? 0;
+  return assignors.reduce((best, assignor) => (votesFor(assignor) > votesFor(best) ? assignor : best), defaultAssignor);
 }

@@ -9,7 +9,7 @@ import { cancelMemberTimers, type RemoveTimedOutMember, updateRevocationTimeout 
 import { bytesOfConsumerMember } from '../state-bytes.ts';
 import { assignors } from './assignors/index.ts';
 import { createMember } from './consumer-group.ts';
-import type { ConsumerGroupDraft } from './draft.ts';
+import { type ConsumerGroupDraft, selectAssignor } from './draft.ts';
 import { type ConsumerMember, hasSameMemberRecord, hasSameSubscription } from './member.ts';
 import { currentAssignmentRecord, memberRecord, memberTombstones, targetAssignmentRecord } from './member-records.ts';
 import { deleteUnusedRegexes, evaluateRegex } from './regexes.ts';
@@ -30,7 +30,10 @@ export function validateHeartbeat(request: ConsumerGroupHeartbeatRequest, apiVer
   if (memberEpoch === 0) {
     requireValid(request.rebalanceTimeoutMs !== -1, 'a joining member must send its rebalance timeout');
     requireValid(topicPartitions?.length === 0, 'a joining member must not own partitions');
-    requireValid(request.subscribedTopicNames !== null || !!request.subscribedTopicRegex, 'a joining member must send its subscription');
+    requireValid(
+      request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null,
+      'a joining member must send its subscription',
+    );
   }
   if (serverAssignor !== null && !assignors.some(({ name }) => name === serverAssignor)) {
     const known = assignors.map(({ name }) => name).join(', ');
@@ -100,7 +103,9 @@ export function updateMember(
     draft.writeRecords(memberRecord(groupId, updated));
     if (previous.subscribedTopicRegex !== updated.subscribedTopicRegex) deleteUnusedRegexes(draft);
   }
-  if (isNew || !hasSameSubscription(previous, updated)) draft.bumpGroupEpoch();
+  const hasNewAssignor = () =>
+    previous.serverAssignor !== updated.serverAssignor && selectAssignor(draft.original) !== selectAssignor(draft.group);
+  if (isNew || !hasSameSubscription(previous, updated) || hasNewAssignor()) draft.bumpGroupEpoch();
   else draft.bumpEpochIfTopicsChanged();
   draft.updateTargetAssignment();
   const target = { epoch: draft.group.targetEpoch, assignment: draft.group.targetAssignments.get(memberId) ?? new Map() };

@@ -91,7 +91,7 @@ function toConsumerMember(group: ClassicGroup, member: ClassicMember, topics: To
   if (group.protocolType !== consumerProtocolType || subscription === undefined)
     rejectConversion(group.groupId, 'the subscriptions of its members cannot be decoded');
   const { generationId } = group;
-  const assigned = decodeClassicAssignment(member, topics);
+  const assigned = decodeClassicAssignment(group.groupId, member, topics);
   return {
     ...createMember(memberId),
     memberEpoch: generationId,
@@ -108,10 +108,12 @@ function toConsumerMember(group: ClassicGroup, member: ClassicMember, topics: To
   };
 }
 
-function decodeClassicAssignment({ assignment }: ClassicMember, topics: TopicsImage): Assignment {
+function decodeClassicAssignment(groupId: string, { assignment }: ClassicMember, topics: TopicsImage): Assignment {
   if (assignment.length < 2) return emptyAssignment;
   const version = Math.min(assignment.readInt16BE(0), 3);
-  const { assignedPartitions } = decodeMessageAt(consumerProtocolAssignment, version, assignment, 2, new InputMeter()).value;
+  const { assignedPartitions, userData } = decodeMessageAt(consumerProtocolAssignment, version, assignment, 2, new InputMeter()).value;
+  if (userData !== null && userData.length > 0)
+    rejectConversion(groupId, 'the user data of its assignor would be lost. Switch to a default assignor first, or stop all members');
   return toAssignment(
     assignedPartitions.flatMap(({ topic, partitions }) => {
       const known = topics.byName(topic);
