@@ -134,6 +134,17 @@ describe('Metadata for a missing topic', () => {
   });
 
   test.each([
+    { name: 'num.partitions', expected: { numPartitions: 2, replicationFactor: -1 } },
+    { name: 'default.replication.factor', expected: { numPartitions: -1, replicationFactor: 2 } },
+  ])("an auto-created topic gets the broker's $name, because a separate controller does not know it", async ({ name, expected }) => {
+    const broker = await startWithTopics({ [name]: '2' });
+
+    await broker.send(metadata, 9, { topics: [{ name: 'fresh' }] });
+
+    expect(broker.sent).toMatchObject([{ request: { topics: [expected] } }]);
+  });
+
+  test.each([
     { request: { allowAutoTopicCreation: false }, properties: {}, because: 'the client does not allow it' },
     { request: {}, properties: { 'auto.create.topics.enable': 'false' }, because: 'auto.create.topics.enable is false' },
   ])('Metadata does not create a missing topic: $because', async ({ request, properties }) => {

@@ -109,10 +109,14 @@ export class TopicCreator {
     const internal = allowed.flatMap((name) => coordinators.internalTopic(name) ?? []);
     const quota = quotas.mutations(true, caller);
     const partitions = configs.broker(image(), 'num.partitions');
+    // As in Kafka, the controller's value applies only if this broker has none of its own.
+    const ownValue = (name: 'num.partitions' | 'default.replication.factor') =>
+      configs.brokerConfigFallbacks(image(), name)[0]?.source === 'default' ? -1 : configs.broker(image(), name);
+    const size = { numPartitions: ownValue('num.partitions'), replicationFactor: ownValue('default.replication.factor') };
     const others = allowed
       .filter((name) => coordinators.internalTopic(name) === undefined)
       .filter((name) => quota === undefined || this.#pending.has(name) || quota.tryCharge(partitions))
-      .map((name) => ({ name, numPartitions: -1, replicationFactor: -1, assignments: [], configs: [] }));
+      .map((name) => ({ name, ...size, assignments: [], configs: [] }));
     return Promise.all([
       ...internal.map((topic) => this.#createInternalTopic(topic)),
       this.#createOnce(others, caller, { warning: 'could not auto-create topics' }),
