@@ -65,7 +65,7 @@ const authorizeByApi = new Map<number, Authorize<Api>>([
         ...response,
         responses: [
           ...response.responses,
-          ...byName.denied.map((name) => ({ name, topicId: zeroUuid, ...topicDenied })),
+          ...byName.denied.map((name) => deniedDeletion({ name, topicId: zeroUuid }, context.caller, image)),
           ...byId.denied.map((topic) => deniedDeletion(topic, context.caller, image)),
         ],
       }),
@@ -120,13 +120,17 @@ function mayDelete(topic: string, { caller }: Context): boolean {
   return caller.mayAsFilter('delete', 'cluster') || caller.may('delete', { topic });
 }
 
-/** Error for a topic that the caller may not delete. Contains the name only if the caller has sent it, or may describe the topic. */
+/** Error for a topic that the caller may not delete. Only a caller that may describe the topic learns its name, or that it is missing. */
 function deniedDeletion(
   { name, topicId }: { readonly name: string | null; readonly topicId: string },
   caller: Caller,
   image: MetadataImage,
 ) {
-  if (name !== null) return { name, topicId, ...topicDenied };
+  if (name !== null) {
+    if (image.topics.byName(name) !== undefined || !caller.mayAsFilter('describe', { topic: name }))
+      return { name, topicId, ...topicDenied };
+    return { name, topicId, errorCode: 'UNKNOWN_TOPIC_OR_PARTITION', errorMessage: `topic ${name} does not exist` } as const;
+  }
   const topic = image.topics.byId(topicId);
   if (topic !== undefined && caller.mayAsFilter('describe', { topic: topic.name })) return { name: topic.name, topicId, ...topicDenied };
   if (topic !== undefined) return { name: null, topicId, ...topicDenied };

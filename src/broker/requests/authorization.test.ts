@@ -10,6 +10,7 @@ import {
 } from '#protocol';
 import { consumerGroupHeartbeat } from '#protocol/apis/consumer-group-heartbeat.ts';
 import { createTopics } from '#protocol/apis/create-topics.ts';
+import { deleteTopics } from '#protocol/apis/delete-topics.ts';
 import { describeGroups } from '#protocol/apis/describe-groups.ts';
 import { fetch } from '#protocol/apis/fetch.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
@@ -67,6 +68,25 @@ test('a client that depends on ACLs waits until the broker has caught up with th
 
   gate.open();
   expect((await broker.done(bob)).groups).toMatchObject([{ groupId: 'readers' }]);
+});
+
+test('a denied DeleteTopics request reports a missing topic only if the client may describe it', async () => {
+  const broker = await TestBroker.start({ properties });
+  await broker.createTopic('orders', ordersId);
+  broker.commitMetadata(allow('1', 'topic', 'orders', 'describe'), allow('2', 'topic', 'missing', 'describe'));
+
+  const { responses } = await broker.send(
+    deleteTopics,
+    5,
+    { topicNames: ['orders', 'missing', 'hidden'], timeoutMs: 1000 },
+    clientOf('bob'),
+  );
+
+  expect(responses.map(({ errorCode }) => errorCode)).toEqual([
+    'TOPIC_AUTHORIZATION_FAILED',
+    'UNKNOWN_TOPIC_OR_PARTITION',
+    'TOPIC_AUTHORIZATION_FAILED',
+  ]);
 });
 
 describe('a consumer that subscribes to a regular expression', () => {
