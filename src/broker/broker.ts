@@ -129,6 +129,7 @@ export class Broker {
     const { platform, config, onFatal: onFatalError } = options;
     const { clock, random } = platform;
     const { nodeId } = config;
+    const roles = rolesOf(config.properties);
     const { log, audit, configs, settings, memory, quotas, problems, logDirectory, client, servers, raft } = parts;
     this.#options = options;
     this.#parts = parts;
@@ -148,9 +149,13 @@ export class Broker {
       configs,
       loader,
       metadataLog: raft,
-      settings: { nameRules: logDirectory.nameRules, ...(options.addressNow && { addressNow: options.addressNow }) },
+      settings: {
+        nameRules: logDirectory.nameRules,
+        isVoter: (id) => raft.voters.some((voter) => voter.id === id),
+        ...(options.addressNow && { addressNow: options.addressNow }),
+      },
       // The peers of a node that is only a controller are other controllers. They say nothing about the number of brokers.
-      expectedBrokers: rolesOf(config.properties).isBroker ? config.peers.length + 1 : 0,
+      expectedBrokers: roles.isBroker ? config.peers.length + 1 : 0,
       canReach: (brokerId) => this.#membership.deadBrokerDetector.canReach(brokerId),
     });
     this.#controller = controller;
@@ -269,6 +274,7 @@ export class Broker {
       ...shared,
       ...cluster,
       random,
+      roles,
       settings,
       loader,
       goals,

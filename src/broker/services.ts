@@ -24,6 +24,7 @@ import type { IdentityCheck } from './membership/identity-check.ts';
 import type { ClientQuotas } from './quotas/client-quotas.ts';
 import type { Dispatcher } from './requests/dispatcher.ts';
 import type { AdvertisedBrokers } from './requests/leader-hints.ts';
+import type { Roles } from './roles.ts';
 import type { StartupSettings } from './settings.ts';
 import type { ShareGroups } from './share/share-groups.ts';
 import type { NewTopics } from './topics/new-topics.ts';
@@ -37,6 +38,7 @@ export interface BrokerServices extends AdvertisedCluster, Pick<GroupServiceOpti
   readonly random: Random;
   readonly log: Logger;
   readonly configs: EffectiveConfigs;
+  readonly roles: Roles;
   readonly settings: StartupSettings;
   readonly loader: Pick<MetadataLoader, 'onImage'>;
   readonly logDirectory: LogDirectory;
@@ -100,7 +102,7 @@ export type FetchDependencies = AdvertisedBrokers &
   Uses<'raft' | 'partitions' | 'fetchSessions' | 'fetchPositions' | 'replicationThrottle' | 'quotas' | 'responses'>;
 export type GroupDependencies = Uses<'audit' | 'groups' | 'share' | 'topicCreator'>;
 export type LoginDependencies = Uses<'audit' | 'clientLogins' | 'certificates'>;
-export type MembershipDependencies = AdvertisedCluster & Uses<'raft' | 'identityCheck' | 'brokerAuthenticator'>;
+export type MembershipDependencies = AdvertisedCluster & Uses<'raft' | 'roles' | 'identityCheck' | 'brokerAuthenticator'>;
 export type ShareDependencies = AdvertisedBrokers &
   Uses<'random' | 'partitions' | 'groups' | 'share' | 'topicCreator' | 'responses' | 'hasBrokerSession'>;
 export type TopicDependencies = AdvertisedCluster & Uses<'partitions' | 'deadBrokerDetector' | 'topicCreator'>;

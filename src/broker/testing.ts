@@ -61,6 +61,7 @@ import { CatchUpGate } from './requests/catch-up-gate.ts';
 import { ClientProblems } from './requests/client-problems.ts';
 import { Dispatcher, type DispatcherOptions } from './requests/dispatcher.ts';
 import type { Handler } from './requests/handler.ts';
+import { rolesOf } from './roles.ts';
 import { readStartupSettings } from './settings.ts';
 import { NewTopics } from './topics/new-topics.ts';
 import type { TransactionCheck } from './transactions/transaction-verifier.ts';
@@ -265,6 +266,7 @@ export class TestBroker {
       identityCheck: { respond: noResponse },
       random,
       configs,
+      roles: rolesOf(new Map(Object.entries(options.properties ?? {}))),
       settings,
       nodeId,
       image,
@@ -273,7 +275,7 @@ export class TestBroker {
       addressOf: (id) => this.addressOf(id),
       loader: this.loader,
       logDirectory,
-      raft: { ...options.raft } as unknown as Raft,
+      raft: { voters: [], ...options.raft } as unknown as Raft,
       controller: { handle: (...request) => this.controller.handle(...request) },
       goals: {
         get runner(): never {

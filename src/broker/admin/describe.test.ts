@@ -39,11 +39,28 @@ describe('DescribeCluster', () => {
     ]);
   });
 
+  test('DescribeCluster for controllers returns the voters, also those that are no brokers', async () => {
+    const voters = [1, 9].map((id) => ({ id, address: { host: 'controller', port: 9090 + id } }));
+    const broker = await TestBroker.start({ raft: { voters } });
+    broker.controllerId = 9;
+
+    expect(await broker.send(describeCluster, 1, { includeClusterAuthorizedOperations: false, endpointType: 2 })).toMatchObject({
+      controllerId: 9,
+      brokers: [
+        { brokerId: 1, port: 8080 },
+        { brokerId: 9, port: 9099 },
+      ],
+    });
+  });
+
   test.each([
-    { endpointType: 2, expected: 'NONE' },
+    { endpointType: 2, expected: 'MISMATCHED_ENDPOINT_TYPE' },
     { endpointType: 3, expected: 'UNSUPPORTED_ENDPOINT_TYPE' },
-  ])('DescribeCluster for endpoint type $endpointType returns $expected', async ({ endpointType, expected }) => {
-    const broker = await startWithOrdersTopic();
+  ])('DescribeCluster for endpoint type $endpointType returns $expected on a node that is only a broker', async ({
+    endpointType,
+    expected,
+  }) => {
+    const broker = await TestBroker.start({ properties: { 'process.roles': 'broker' } });
 
     expect((await broker.send(describeCluster, 1, { includeClusterAuthorizedOperations: false, endpointType })).errorCode).toBe(expected);
   });

@@ -111,6 +111,13 @@ test('if a config value is invalid, all config changes of this topic are rejecte
   expect(configsOf(cluster, 'topic', 'other')).toEqual({ 'segment.ms': '8' });
 });
 
+test('IncrementalAlterConfigs sets a config of a node that is only a controller', () => {
+  const cluster = new TestCluster({ settings: { isVoter: (id) => id === 9 } });
+
+  expect(changeConfigs(cluster, brokerType, '9', [['max.connections', set, '100']]).errorCode).toBe('NONE');
+  expect(changeConfigs(cluster, brokerType, '8', [['max.connections', set, '100']]).errorCode).toBe('INVALID_REQUEST');
+});
+
 test('IncrementalAlterConfigs with validateOnly changes nothing', () => {
   const cluster = createClusterWithTopic();
 

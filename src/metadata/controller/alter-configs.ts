@@ -142,7 +142,8 @@ function checkTopicExists(state: ControllerState, name: string): void {
 function checkBrokerExists(state: ControllerState, name: string): void {
   if (name === '') return;
   if (!/^\d{1,10}$/.test(name)) throw new KafkaError('INVALID_REQUEST', `the broker id must be a number, not '${escapeUserInput(name)}'`);
-  if (String(Number(name)) !== name || state.image.brokers.get(Number(name)) === undefined) {
+  const id = Number(name);
+  if (String(id) !== name || (state.image.brokers.get(id) === undefined && !state.settings.isVoter(id))) {
     throw new KafkaError('INVALID_REQUEST', `no broker ${name} is registered`);
   }
 }

@@ -33,6 +33,8 @@ export interface ControllerSettings {
   readonly addressNow: (address: Address) => Address;
   /** The rules of this node's data directory. The controller assumes that the disks of the other brokers are alike. */
   readonly nameRules: NameRules;
+  /** Whether a node is a voter. A node that is only a controller has no registration in the metadata. */
+  readonly isVoter: (nodeId: number) => boolean;
 }
 
 export const defaultControllerSettings: ControllerSettings = {
@@ -41,6 +43,7 @@ export const defaultControllerSettings: ControllerSettings = {
   expectedBrokers: 0,
   addressNow: (address) => address,
   nameRules: noNameRules,
+  isVoter: () => false,
 };
 
 /** The controller state that requests are checked against. Only appended metadata records change this state. */
