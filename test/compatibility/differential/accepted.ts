@@ -35,7 +35,7 @@ export const requestDifferences: readonly AcceptedDifference[] = [
   },
   {
     here: 'A group with fewer than 100 members gets a new assignment after each change.',
-    kafka: 'It gets at most one assignment per second (`group.streams.assignment.interval.ms`).',
+    kafka: 'It gets at most one assignment per second (`group.*.assignment.interval.ms`).',
     because: 'Small assignments are fast to compute, and members start sooner.',
     where: [/^streams group heartbeat that joins soon after another member: memberEpoch 3 \/ 2$/],
     alsoCauses: [/^streams group heartbeat that joins soon after another member: (status|heartbeatIntervalMs)/],
@@ -175,9 +175,9 @@ export const requestDifferences: readonly AcceptedDifference[] = [
     alsoCauses: [/^read as a replica that the partition does not have: responses/],
   },
   {
-    here: 'An offset commit with a generation id for a group that does not exist returns ILLEGAL_GENERATION.',
-    kafka: 'GROUP_ID_NOT_FOUND since version 9.',
-    because: 'Members rejoin after either error.',
+    here: 'An offset commit with a generation id for a group that does not exist returns ILLEGAL_GENERATION. So does a transactional commit with a stale member epoch.',
+    kafka: 'GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH in the latest versions.',
+    because: 'Members rejoin, and producers abort, after either error.',
     where: [/^commit with a generation in a new group: .*"ILLEGAL_GENERATION" \/ "GROUP_ID_NOT_FOUND"$/],
   },
   {
@@ -187,11 +187,32 @@ export const requestDifferences: readonly AcceptedDifference[] = [
     where: [/^(list groups.*|ListGroups v\d about .*): groups\[new\] absent/],
   },
   {
-    here: 'The first member epoch in a consumer group is 1.',
-    kafka: 'It is 2.',
-    because: 'Members only compare epochs.',
-    where: [/^consumer group heartbeat .*memberEpoch 1 \/ 2$/],
+    here: 'The first member epoch in a consumer group is 1. A member with a new regular expression gets its partitions immediately.',
+    kafka: 'It is 2. The partitions come with a later heartbeat.',
+    because: 'Members only compare epochs, and start sooner.',
+    where: [
+      /^consumer group heartbeat .*memberEpoch 1 \/ 2$/,
+      /^consumer group heartbeat with a new regular expression: assignment.* \/ absent$/,
+    ],
     alsoCauses: [/^describe (a consumer group|consumer groups).*: .*(group|assignment|member)Epoch 1 \/ 2$/],
+  },
+  {
+    here: 'These requests succeed: OffsetCommit before version 9 with the consumer protocol, ApiVersions after SaslHandshake, and Metadata version 0 while a replica is down.',
+    kafka: 'UNSUPPORTED_VERSION, ILLEGAL_SASL_STATE, and REPLICA_NOT_AVAILABLE without that replica.',
+    because: 'Clients do not need these errors.',
+    where: [/^commit for a consumer group in an old version: .*"NONE" \/ "UNSUPPORTED_VERSION"$/],
+  },
+  {
+    here: 'ListOffsets and OffsetForLeaderEpoch treat each caller as a consumer. Followers always return NOT_LEADER_OR_FOLLOWER.',
+    kafka: 'Followers check the leader epoch first, and answer the replica id -2. CLUSTER_ACTION is enough for OffsetForLeaderEpoch.',
+    because: 'Brokers do not need these requests, and consumers retry after either error.',
+    where: [],
+  },
+  {
+    here: 'ApiVersions lists the APIs of both brokers and controllers. Admin clients can list a controller in `bootstrap.servers`.',
+    kafka: 'Each listener has the APIs of one role.',
+    because: 'A node needs only one port.',
+    where: [],
   },
   {
     here: 'The synonyms in DescribeConfigs contain the default in another unit, such as `log.retention.hours`, for topics.',
@@ -255,8 +276,8 @@ export const requestDifferences: readonly AcceptedDifference[] = [
     alsoCauses: [/\[first-use\]/],
   },
   {
-    here: 'The first request for a coordinator waits until the internal topic exists.',
-    kafka: 'COORDINATOR_NOT_AVAILABLE until the client repeats the request.',
+    here: 'The first request for a coordinator waits until the internal topic exists. Until then, group requests return COORDINATOR_NOT_AVAILABLE.',
+    kafka: 'COORDINATOR_NOT_AVAILABLE until the client repeats the request. Group requests return NOT_COORDINATOR.',
     because: 'Clients without retries work, too.',
     where: [/^find the first coordinator: .*"NONE" \/ "COORDINATOR_NOT_AVAILABLE"$/],
     alsoCauses: [/^find the first coordinator:/],

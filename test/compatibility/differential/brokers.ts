@@ -6,6 +6,7 @@ const commonSettings = {
   'num.partitions': 1,
   'auto.create.topics.enable': 'true',
   'group.initial.rebalance.delay.ms': 0,
+  'group.consumer.assignment.interval.ms': 0,
   'group.streams.initial.rebalance.delay.ms': 0,
   'group.streams.assignment.interval.ms': 0,
   'transaction.abort.timed.out.transaction.cleanup.interval.ms': 500,

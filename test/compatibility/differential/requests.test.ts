@@ -6,6 +6,7 @@ import { BrokerPair } from './brokers.ts';
 import { administrationCases } from './cases/administration.ts';
 import { configCases } from './cases/configs.ts';
 import { everyVersion, type VersionRange } from './cases/every-version.ts';
+import { groupChangeCases } from './cases/group-changes.ts';
 import { groupFeatureCases } from './cases/group-features.ts';
 import { groupCases } from './cases/groups.ts';
 import { lessCommonCases } from './cases/less-common.ts';
@@ -52,6 +53,11 @@ describe.runIf(thirdParty.kafkaTools !== undefined)('comparing the responses of 
 
   test('both brokers return the same responses to typical requests in every common version, except for documented differences', async () => {
     expect(await runCases(everyVersion(await listApis(both.ports.kafka)), both.ports, check)).toEqual([]);
+  }, 180_000);
+
+  // These groups come last, so that earlier lists of groups do not depend on their timeouts.
+  test('both brokers return the same responses while consumer groups change, except for documented differences', async () => {
+    expect(await runCases(groupChangeCases, both.ports, check)).toEqual([]);
   }, 180_000);
 
   test('every documented difference was observed, and every refusal protects data or security', () => {
