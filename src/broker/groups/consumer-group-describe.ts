@@ -2,7 +2,7 @@ import { consumerGroupDescribe } from '#protocol/apis/consumer-group-describe.ts
 import { handler } from '../requests/handler.ts';
 import type { GroupDependencies } from '../services.ts';
 import { checkMayDescribeTopics, describeEachGroup, failedGroup } from './describe-each-group.ts';
-import { checkGroupFeature } from './group-features.ts';
+import { checkGroupProtocol } from './group-features.ts';
 
 /** ConsumerGroupDescribe: returns the state and members of consumer groups (KIP-848). */
 export const handleConsumerGroupDescribe = handler(
@@ -13,8 +13,8 @@ export const handleConsumerGroupDescribe = handler(
     afterCatchUp: true,
     failed: (request, error) => ({ throttleTimeMs: 0, groups: request.groupIds.map((groupId) => failedGroup(groupId, error)) }),
   },
-  (request, { caller }, { clock, groups, image }: GroupDependencies) => {
-    checkGroupFeature('consumer', image());
+  (request, { caller }, { clock, configs, groups, image }: GroupDependencies) => {
+    checkGroupProtocol('consumer', image(), configs);
     const describe = async (groupId: string) => {
       const found = await groups.run('describe', groupId, caller, (coordinator) => coordinator.describeConsumerGroup(groupId));
       const assigned = found.members.flatMap(({ assignment, targetAssignment }) => [

@@ -1,7 +1,7 @@
 import { consumerGroupHeartbeat } from '#protocol/apis/consumer-group-heartbeat.ts';
 import { handler } from '../requests/handler.ts';
 import type { GroupDependencies } from '../services.ts';
-import { checkGroupFeature } from './group-features.ts';
+import { checkGroupProtocol } from './group-features.ts';
 import { groupClientOf } from './join-group.ts';
 
 /** ConsumerGroupHeartbeat: keeps a member of a consumer group alive, updates its subscription and returns its assignment (KIP-848). */
@@ -14,9 +14,9 @@ export const handleConsumerGroupHeartbeat = handler(
     afterCatchUp: true,
   },
   async (request, context, dependencies: GroupDependencies) => {
-    const { image } = dependencies;
+    const { configs, image } = dependencies;
     const { apiVersion } = context;
-    checkGroupFeature('consumer', image());
+    checkGroupProtocol('consumer', image(), configs);
     context.caller.authorize('read', { group: request.groupId });
     for (const topic of request.subscribedTopicNames ?? []) context.caller.authorize('describe', { topic });
     if (request.subscribedTopicRegex) await dependencies.groups.topicMatcher.prepare(request.subscribedTopicRegex);

@@ -1,4 +1,4 @@
-import { groupVersionFeature, type MetadataImage, shareVersionFeature, streamsVersionFeature } from '#metadata';
+import { type EffectiveConfigs, groupVersionFeature, type MetadataImage, shareVersionFeature, streamsVersionFeature } from '#metadata';
 import { KafkaError } from '#protocol';
 
 const features = { consumer: groupVersionFeature, share: shareVersionFeature, streams: streamsVersionFeature } as const;
@@ -12,4 +12,11 @@ export function checkGroupFeature(type: keyof typeof features, image: MetadataIm
   const feature = features[type];
   if ((image.features.get(feature) ?? 0) < 1)
     throw new KafkaError('UNSUPPORTED_VERSION', `${type} groups need ${feature} 1: run kafka-features upgrade --feature ${feature}=1`);
+}
+
+/** Like {@link checkGroupFeature}, for the types that a broker setting can also disable. */
+export function checkGroupProtocol(type: 'consumer' | 'streams', image: MetadataImage, configs: EffectiveConfigs): void {
+  checkGroupFeature(type, image);
+  if (!configs.staticBroker('group.coordinator.rebalance.protocols').includes(type))
+    throw new KafkaError('UNSUPPORTED_VERSION', `${type} groups are disabled: add ${type} to group.coordinator.rebalance.protocols`);
 }

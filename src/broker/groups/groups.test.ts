@@ -18,8 +18,8 @@ import { billsId, buildBatch, ordersId, TestBroker } from '../testing.ts';
 
 const offsetsTopicId = 'b2Zmc2V0cy1vZmZzZXRzLQ';
 
-async function startBroker(): Promise<TestBroker> {
-  const broker = await TestBroker.start();
+async function startBroker(properties: Record<string, string> = {}): Promise<TestBroker> {
+  const broker = await TestBroker.start({ properties });
   await broker.createTopic(offsetsTopic.name, offsetsTopicId, [1, 1, 1, 1]);
   await broker.createTopic('orders', ordersId, [1, 1]);
   await broker.pass(10);
@@ -327,6 +327,16 @@ describe('Consumer groups (KIP-848)', () => {
     const { heartbeatIntervalMs } = await broker.send(consumerGroupHeartbeat, 1, joining);
 
     expect(heartbeatIntervalMs).toBe(expected);
+  });
+
+  test.each([
+    { protocols: 'classic,streams', errorCode: 'UNSUPPORTED_VERSION' },
+    { protocols: 'classic,consumer', errorCode: 'NONE' },
+  ])('a heartbeat returns $errorCode with group.coordinator.rebalance.protocols=$protocols', async ({ protocols, errorCode }) => {
+    const broker = await startBroker({ 'group.coordinator.rebalance.protocols': protocols });
+    broker.commitMetadata(allowed);
+
+    expect(await broker.send(consumerGroupHeartbeat, 1, joining)).toMatchObject({ errorCode });
   });
 
   test('requests of consumer groups are rejected if group.version is 0', async () => {

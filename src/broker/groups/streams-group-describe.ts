@@ -3,7 +3,7 @@ import { streamsGroupDescribe } from '#protocol/apis/streams-group-describe.ts';
 import { handler } from '../requests/handler.ts';
 import type { GroupDependencies } from '../services.ts';
 import { checkMayDescribeTopics, describeEachGroup, failedGroup } from './describe-each-group.ts';
-import { checkGroupFeature } from './group-features.ts';
+import { checkGroupProtocol } from './group-features.ts';
 
 /** Why a response has no topology description. Apache Kafka stores descriptions only with a plugin (KIP-1331). */
 const descriptionStatusCodes = { notRequested: 0, notStored: 1 } as const;
@@ -17,8 +17,8 @@ export const handleStreamsGroupDescribe = handler(
     afterCatchUp: true,
     failed: (request, error) => ({ throttleTimeMs: 0, groups: request.groupIds.map((groupId) => failedStreamsGroup(groupId, error)) }),
   },
-  (request, { caller }, { clock, groups, image }: GroupDependencies) => {
-    checkGroupFeature('streams', image());
+  (request, { caller }, { clock, configs, groups, image }: GroupDependencies) => {
+    checkGroupProtocol('streams', image(), configs);
     const describe = async (groupId: string) => {
       const found = await groups.run('describe', groupId, caller, (coordinator) => coordinator.streams.describe(groupId));
       for (const { sourceTopics, repartitionSinkTopics, ...subtopology } of found.topology?.subtopologies ?? []) {

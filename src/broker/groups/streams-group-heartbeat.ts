@@ -4,7 +4,7 @@ import { KafkaError } from '#protocol';
 import { type StreamsGroupHeartbeatRequest, streamsGroupHeartbeat } from '#protocol/apis/streams-group-heartbeat.ts';
 import { type Context, handler } from '../requests/handler.ts';
 import type { GroupDependencies } from '../services.ts';
-import { checkGroupFeature } from './group-features.ts';
+import { checkGroupProtocol } from './group-features.ts';
 import { groupClientOf } from './join-group.ts';
 
 /** StreamsGroupHeartbeat: keeps a member of a streams group alive, and returns the tasks that it should run (KIP-1071). */
@@ -16,8 +16,8 @@ export const handleStreamsGroupHeartbeat = handler(
     afterCatchUp: true,
   },
   async (request, context, dependencies: GroupDependencies) => {
-    const { image, topicCreator } = dependencies;
-    checkGroupFeature('streams', image());
+    const { configs, image, topicCreator } = dependencies;
+    checkGroupProtocol('streams', image(), configs);
     const { groupId, memberEpoch } = request;
     context.caller.authorize('read', { group: groupId });
     if (request.topology !== null) checkTopics(request.topology, context);

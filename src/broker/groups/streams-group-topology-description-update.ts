@@ -2,7 +2,7 @@ import { KafkaError } from '#protocol';
 import { streamsGroupTopologyDescriptionUpdate } from '#protocol/apis/streams-group-topology-description-update.ts';
 import { handler } from '../requests/handler.ts';
 import type { GroupDependencies } from '../services.ts';
-import { checkGroupFeature } from './group-features.ts';
+import { checkGroupProtocol } from './group-features.ts';
 
 /**
  * StreamsGroupTopologyDescriptionUpdate: always fails, as in Apache Kafka without a topology description plugin (KIP-1331). Clients send
@@ -11,8 +11,8 @@ import { checkGroupFeature } from './group-features.ts';
 export const handleStreamsGroupTopologyDescriptionUpdate = handler(
   streamsGroupTopologyDescriptionUpdate,
   { versions: '0', access: 'per resource', afterCatchUp: true },
-  ({ groupId }, { caller }, { image }: GroupDependencies) => {
-    checkGroupFeature('streams', image());
+  ({ groupId }, { caller }, { configs, image }: GroupDependencies) => {
+    checkGroupProtocol('streams', image(), configs);
     caller.authorize('read', { group: groupId });
     throw new KafkaError('UNSUPPORTED_VERSION', 'topology descriptions are not stored, because the broker has no plugin for them');
   },

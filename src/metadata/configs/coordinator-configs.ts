@@ -110,11 +110,8 @@ export const coordinatorConfigs = [
     'group.coordinator.rebalance.protocols',
     'list',
     'classic,consumer,streams',
-    'Enabled group protocols. No effect: all are always enabled.',
-    {
-      rule: listOfWords('classic', 'consumer', 'share', 'streams'),
-      ...withoutEffect,
-    },
+    'Enabled group protocols. Classic groups and share groups do not depend on it.',
+    { rule: listOfWords('classic', 'consumer', 'share', 'streams') },
   ),
   defineConfig(
     'group.consumer.session.timeout.ms',
