@@ -155,6 +155,31 @@ describe('DescribeTopicPartitions', () => {
 });
 
 describe('DescribeConfigs', () => {
+  test.each([
+    { resourceType: 4, resourceName: '1', name: 'leader.replication.throttled.rate' },
+    { resourceType: 32, resourceName: 'readers', name: 'streams.task.offset.interval.ms' },
+  ])('DescribeConfigs returns $name only while it is set', async ({ resourceType, resourceName, name }) => {
+    const broker = await TestBroker.start();
+    const describeAfter = async (value: string | null) => {
+      broker.commitMetadata(configRecord(resourceType, resourceName, name, value));
+      const { results } = await broker.send(describeConfigs, 4, { resources: [{ resourceType, resourceName, configurationKeys: [name] }] });
+      return results[0]!.configs;
+    };
+
+    expect(await describeAfter('45000')).toMatchObject([{ value: '45000', readOnly: false }]);
+    expect(await describeAfter(null)).toEqual([]);
+  });
+
+  test('the synonyms of a client metrics subscription contain no defaults', async () => {
+    const broker = await TestBroker.start();
+    broker.commitMetadata(configRecord(16, 'app', 'metrics', '*'));
+
+    const resources = [{ resourceType: 16, resourceName: 'app', configurationKeys: null }];
+    const { results } = await broker.send(describeConfigs, 4, { resources, includeSynonyms: true });
+
+    expect(results[0]!.configs.flatMap(({ synonyms }) => synonyms)).toEqual([{ name: 'metrics', value: '*', source: 7 }]);
+  });
+
   test.each([1, 2, 3, 4])('DescribeConfigs v%i returns all topic configs with their sources', async (version) => {
     const broker = await startWithOrdersTopic();
     broker.commitMetadata(configRecord(2, 'orders', 'retention.ms', '1000'));

@@ -35,6 +35,22 @@ export interface ListenerConfigs {
   text(name: string, mechanism?: string): string | undefined;
 }
 
+/** Configs that DescribeConfigs returns only while they are set. Kafka does this for throttles and for its internal group configs. */
+const hiddenIfUnset: ReadonlySet<string> = new Set([
+  ...topicConfigsHiddenIfUnset.keys(),
+  ...([
+    'leader.replication.throttled.rate',
+    'follower.replication.throttled.rate',
+    'replica.alter.log.dirs.io.max.bytes.per.second',
+    'consumer.assignor.offload.enable',
+    'share.assignor.offload.enable',
+    'streams.assignor.offload.enable',
+    'streams.acceptable.recovery.lag',
+    'streams.num.warmup.replicas',
+    'streams.task.offset.interval.ms',
+  ] satisfies (keyof BrokerValues | keyof GroupValues)[]),
+]);
+
 /** Where the value of a config was set, in order of precedence. */
 export type ConfigSource = 'topic' | 'group' | 'client-metrics' | 'dynamic-broker' | 'dynamic-default-broker' | 'static' | 'default';
 
@@ -261,21 +277,21 @@ export class EffectiveConfigs {
   /** All configs of a group or client metrics subscription, for a DescribeConfigs response. */
   describeResource(image: MetadataImage, resource: 'group' | 'client-metrics', name: string): DescribedConfig[] {
     const own = image.configs.of(resource, name);
-    return listDefinitions(resource, []).map((definition) => {
+    return listDefinitions(resource, own.keys()).map((definition) => {
       const value = own.get(definition.name);
       const places = this.configFallbacks(image, definition);
-      return toDescribedConfig(
-        definition,
-        value === undefined ? places : [{ name: definition.name, value, source: resource }, ...places],
-        false,
-      );
+      const set = value === undefined ? [] : [{ name: definition.name, value, source: resource }];
+      const described = toDescribedConfig(definition, [...set, ...places], false);
+      // As in Kafka, the synonyms of a subscription omit the default.
+      return resource === 'group' ? described : { ...described, synonyms: described.synonyms.slice(0, set.length) };
     });
   }
 
   /** All configs of a broker, for a DescribeConfigs response. If `name` is empty, returns only the configs that are set for all brokers. */
   describeBroker(image: MetadataImage, name: string): DescribedConfig[] {
     const ofCluster = image.configs.of('broker', '');
-    const definitions = listDefinitions('broker', [...ofCluster.keys(), ...image.configs.of('broker', name).keys()]);
+    const atStart = [...hiddenIfUnset].filter((hidden) => this.#properties.has(hidden));
+    const definitions = listDefinitions('broker', [...atStart, ...ofCluster.keys(), ...image.configs.of('broker', name).keys()]);
     if (name !== '')
       return definitions.map((definition) =>
         toDescribedConfig(definition, this.brokerConfigFallbacks(image, definition.name, name), !definition.dynamic),
@@ -364,7 +380,7 @@ function normalizeValue(type: ConfigType, value: string | null): string | null {
 
 /** Lists the configs of a resource type by name, together with the ignored, unknown and hidden configs that are set. */
 function listDefinitions(resource: ConfigResource, setNames: Iterable<string>): ConfigDefinition[] {
-  const alwaysListed = [...configTable(resource).keys()].filter((name) => !topicConfigsHiddenIfUnset.has(name));
+  const alwaysListed = [...configTable(resource).keys()].filter((name) => !hiddenIfUnset.has(name));
   return [...new Set([...alwaysListed, ...setNames])]
     .sort()
     .map((name) => findConfigDefinition(resource, name) ?? defineConfig(name, 'unknown', null, 'Unknown config.', { effect: 'inert' }));
