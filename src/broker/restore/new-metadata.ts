@@ -4,8 +4,6 @@ import {
   applyToView,
   type BrokerImage,
   brokerRecord,
-  chooseFirstLeader,
-  choosePartitionReplicas,
   clusterConfigRecords,
   configResourceCodes,
   EffectiveConfigs,
@@ -17,7 +15,8 @@ import {
   isInternalTopic,
   type MetadataImage,
   type MetadataView,
-  PreferredLeaders,
+  placeReplicas,
+  ReplicaCounts,
   replicationFactorOf,
   supportedFeatures,
   type TopicImage,
@@ -186,16 +185,15 @@ function* placeTopics(
   image: MetadataImage,
 ): Steps<MetadataRecord[]> {
   const brokers = image.brokers.all().map(({ id, rack }) => ({ id, rack, live: true }));
-  const leaders = new PreferredLeaders();
+  const counts = new ReplicaCounts();
   const records: MetadataRecord[] = [];
   for (const topic of topics) {
     const { id: topicId, name, partitions } = topic;
-    const factor = factorOf(topic);
-    const first = chooseFirstLeader(0, partitions.length, brokers, (id) => leaders.of(id));
+    const placed = placeReplicas({ count: partitions.length, replicationFactor: factorOf(topic) }, brokers, counts);
     records.push({ name: 'TopicRecord', value: { name, topicId } });
     for (const { partition: partitionId, leaderEpoch } of partitions) {
-      const replicas = choosePartitionReplicas(first + partitionId, factor, brokers);
-      leaders.add(replicas);
+      const replicas: number[] = placed.next().value;
+      counts.add(replicas);
       const state = { ...initialPartitionState(replicas, replicas, image), leaderEpoch: leaderEpoch + skippedLeaderEpochs };
       records.push({ name: 'PartitionRecord', value: { ...state, topicId, partitionId } });
       yield;

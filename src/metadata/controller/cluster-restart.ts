@@ -52,6 +52,6 @@ export function waitsForStartingBrokers(state: ControllerState, now: number): bo
   return brokers.every((broker) => broker.fenced || isSilent(broker)) && brokers.some(isStarting);
 }
 
-function hasManyPartitions({ preferredLeaders }: ControllerState): boolean {
-  return preferredLeaders.partitionCount >= minPartitions;
+function hasManyPartitions({ replicaCounts }: ControllerState): boolean {
+  return replicaCounts.partitionCount >= minPartitions;
 }

@@ -9,7 +9,7 @@ import { canCollide, collisionKey } from '../topic-names.ts';
 import { bootstrapRecords } from './bootstrap-records.ts';
 import { balanceLeaders } from './elect-leaders.ts';
 import { crashedBrokerRecords, expiredBrokerRecords, findExpiredBrokers } from './fencing.ts';
-import { PreferredLeaders } from './preferred-leaders.ts';
+import { ReplicaCounts } from './replica-counts.ts';
 import { BrokerSessions } from './sessions.ts';
 import { type ControllerSettings, type ControllerState, defaultControllerSettings } from './state.ts';
 
@@ -37,7 +37,7 @@ export class Controller implements ControllerState {
   readonly startedAt: number;
   readonly settings: ControllerSettings;
   readonly sessions: BrokerSessions;
-  readonly preferredLeaders: PreferredLeaders;
+  readonly replicaCounts: ReplicaCounts;
   readonly #leaderEpoch: number;
   /** Names of the existing topics, by collision key; see {@link similarTopics}. */
   readonly #collisions = new Map<string, Set<string>>();
@@ -57,7 +57,7 @@ export class Controller implements ControllerState {
     this.#leaderEpoch = options.leaderEpoch;
     this.#image = options.image;
     this.#nextOffset = options.image.offset + 1n;
-    this.preferredLeaders = new PreferredLeaders(this.#image.topics.all());
+    this.replicaCounts = new ReplicaCounts(this.#image.topics.all());
     for (const topic of this.#image.topics.all()) this.addCollisionKey(topic.name);
     for (const broker of this.#image.brokers.all())
       if (broker.fenced) this.#fencedAt.set(broker.id, this.#image.offset);
@@ -162,7 +162,7 @@ export class Controller implements ControllerState {
   }
 
   updateDerivedState(delta: MetadataDelta, now: number): void {
-    this.preferredLeaders.applyDelta(delta);
+    this.replicaCounts.applyDelta(delta);
     for (const topic of delta.topics.deleted) this.#collisions.get(this.#collisionKeyOf(topic.name))?.delete(topic.name);
     for (const topic of delta.topics.created) this.addCollisionKey(topic.name);
     for (const { id, before, after } of delta.brokers) {

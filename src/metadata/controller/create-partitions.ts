@@ -10,7 +10,7 @@ import { isManagedByRegistry, registryTopicError } from '../configs/registry-top
 import { replicationFactorOf } from '../image/image.ts';
 import { defineControllerApi, errorFields, type PartitionQuota, type RequestDetails, withErrorIfSuccessful } from './controller-api.ts';
 import { checkAssignment, partitionRecords, placeNewPartitions } from './new-topic.ts';
-import type { PreferredLeaders } from './preferred-leaders.ts';
+import { ReplicaCounts } from './replica-counts.ts';
 import type { ControllerState, Decision } from './state.ts';
 
 type RequestedTopic = CreatePartitionsRequest['topics'][number];
@@ -26,7 +26,7 @@ export function createPartitions(
 ): Decision<CreatePartitionsResponseInput> {
   const records: MetadataRecord[] = [];
   const budget = { left: state.settings.maxPartitionsPerRequest };
-  const leaders = state.preferredLeaders.copy();
+  const cluster = state.replicaCounts.copy();
   const counts = new Map<string, number>();
   for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1);
   const requested = [...new Map(request.topics.map((topic) => [topic.name, topic])).values()];
@@ -35,7 +35,7 @@ export function createPartitions(
       if (counts.get(topic.name)! > 1) {
         throw new KafkaError('INVALID_REQUEST', `the request contains topic ${escapeUserInput(topic.name)} more than once`);
       }
-      records.push(...addPartitions(state, topic, budget, leaders, partitionQuota));
+      records.push(...addPartitions(state, topic, budget, cluster, partitionQuota));
       return { name: topic.name, errorCode: 'NONE' as const, errorMessage: null };
     } catch (thrown) {
       const error = asKafkaError(thrown);
@@ -49,7 +49,7 @@ function addPartitions(
   state: ControllerState,
   requested: RequestedTopic,
   budget: { left: number },
-  leaders: PreferredLeaders,
+  cluster: ReplicaCounts,
   quota: PartitionQuota | undefined,
 ): MetadataRecord[] {
   const topic = state.image.topics.byName(requested.name);
@@ -72,7 +72,8 @@ function addPartitions(
   }
   const replicationFactor = topic.partitions[0] === undefined ? 1 : replicationFactorOf(topic.partitions[0]);
   const assignments =
-    requested.assignments?.map(({ brokerIds }) => brokerIds) ?? placeNewPartitions(state, current, added, replicationFactor, leaders);
+    requested.assignments?.map(({ brokerIds }) => brokerIds) ??
+    placeNewPartitions(state, { count: added, replicationFactor, existing: new ReplicaCounts([topic]) }, cluster);
   if (assignments.length !== added) {
     throw new KafkaError(
       'INVALID_REPLICA_ASSIGNMENT',
@@ -82,7 +83,7 @@ function addPartitions(
   for (const [index, replicas] of assignments.entries()) checkAssignment(state, current + index, replicas, replicationFactor);
   quota?.charge(added);
   budget.left -= added;
-  for (const ids of assignments) leaders.add(ids);
+  for (const ids of assignments) cluster.add(ids);
   return partitionRecords(state, topic.id, current, assignments);
 }
 

@@ -11,7 +11,7 @@ import { clusterMetadataTopic, collisionKey, explainInvalidTopicName, isInternal
 import { defineControllerApi, errorFields, type PartitionQuota, withErrorIfSuccessful } from './controller-api.ts';
 import { findDuplicate } from './find-duplicate.ts';
 import { checkAssignment, newTopicConfigs, partitionRecords, placeNewPartitions, topicConfigWarnings } from './new-topic.ts';
-import type { PreferredLeaders } from './preferred-leaders.ts';
+import type { ReplicaCounts } from './replica-counts.ts';
 import type { ControllerState, Decision, Warning } from './state.ts';
 
 type RequestedTopic = CreateTopicsRequest['topics'][number];
@@ -50,7 +50,7 @@ export function* createTopics(
   for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1);
   const requested = [...new Map(request.topics.map((topic) => [topic.name, topic])).values()];
   const budget: Budget = { left: state.settings.maxPartitionsPerRequest, quota };
-  const leaders = state.preferredLeaders.copy();
+  const cluster = state.replicaCounts.copy();
   const created = new Map<string, string>();
   const lowercaseNames = new Set<string>();
   const topics: NewTopic[] = [];
@@ -63,7 +63,7 @@ export function* createTopics(
         throw new KafkaError('INVALID_REQUEST', `the request contains topic ${escapeUserInput(topic.name)} more than once`);
       checkTopicName(state, topic.name);
       checkNameOnDisk(state, topic.name, lowercaseNames);
-      const planned = planTopic(state, topic, budget, leaders);
+      const planned = planTopic(state, topic, budget, cluster);
       const other = created.get(collisionKey(topic.name));
       if (other !== undefined) warnings.push({ fields: { topic: topic.name, other }, message: collisionWarning });
       lowercaseNames.add(topic.name.toLowerCase());
@@ -135,7 +135,7 @@ function checkNameOnDisk(state: ControllerState, name: string, requested: Readon
     );
 }
 
-function planTopic(state: ControllerState, requested: RequestedTopic, budget: Budget, leaders: PreferredLeaders): NewTopic {
+function planTopic(state: ControllerState, requested: RequestedTopic, budget: Budget, cluster: ReplicaCounts): NewTopic {
   const assignments = requested.assignments.length > 0 ? validateAssignments(state, requested) : undefined;
   const partitions = assignments?.length ?? choosePartitionCount(state, requested.numPartitions);
   const replicationFactor = assignments?.[0]?.length ?? chooseReplicationFactor(state, requested.replicationFactor);
@@ -145,13 +145,13 @@ function planTopic(state: ControllerState, requested: RequestedTopic, budget: Bu
       `a request can create at most ${state.settings.maxPartitionsPerRequest} partitions; create fewer topics at once, or add partitions later`,
     );
   }
-  const replicas = assignments ?? placeNewPartitions(state, 0, partitions, replicationFactor, leaders);
+  const replicas = assignments ?? placeNewPartitions(state, { count: partitions, replicationFactor }, cluster);
   const configs = newTopicConfigs(requested.name, requested.configs);
   checkTieringConfigs(state, requested.name, new Map(), configs);
   budget.quota?.charge(partitions);
   const id = state.random.uuid();
   budget.left -= partitions;
-  for (const ids of replicas) leaders.add(ids);
+  for (const ids of replicas) cluster.add(ids);
   const records: MetadataRecord[] = [{ name: 'TopicRecord', value: { name: requested.name, topicId: id } }];
   for (const [name, value] of configs) {
     records.push({ name: 'ConfigRecord', value: { resourceType: configResourceCodes.topic, resourceName: requested.name, name, value } });

@@ -8,25 +8,20 @@ import { checkTopicConfigs, explainIneffectiveConfig, findConfigDefinition } fro
 import type { ConfigResource } from '../image/image.ts';
 import { findDuplicate } from './find-duplicate.ts';
 import { initialPartitionState } from './partition-records.ts';
-import { chooseFirstLeader, choosePartitionReplicas } from './placement.ts';
-import type { PreferredLeaders } from './preferred-leaders.ts';
+import { type NewPartitions, placeReplicas } from './placement.ts';
+import type { ReplicaCounts } from './replica-counts.ts';
 import { type ControllerState, canGetNewPartitions, isActive, type Warning } from './state.ts';
 
 /** Maximum length of a config value in bytes, as in Kafka. */
 const maxConfigValueBytes = 32_767;
 
 /**
- * Chooses the replicas of `count` new partitions, starting with partition number `first`. Uses retiring brokers only if too few others exist.
- * @param leaders counts the partitions of each preferred leader, including those that the same request creates
+ * Chooses the replicas of new partitions. Uses retiring brokers only if too few others exist.
+ * @param cluster all partitions of the cluster, including those that the same request creates
  * @throws KafkaError INVALID_REPLICATION_FACTOR
  */
-export function placeNewPartitions(
-  state: ControllerState,
-  first: number,
-  count: number,
-  replicationFactor: number,
-  leaders: PreferredLeaders,
-): number[][] {
+export function placeNewPartitions(state: ControllerState, partitions: NewPartitions, cluster: ReplicaCounts): number[][] {
+  const { replicationFactor } = partitions;
   checkReplicationFactor(state, replicationFactor);
   const mayTake = canGetNewPartitions(state.image);
   const { retiring } = readGoals(state.image);
@@ -36,11 +31,7 @@ export function placeNewPartitions(
   if (!brokers.some(({ live }) => live)) {
     throw new KafkaError('INVALID_REPLICATION_FACTOR', 'partitions cannot be created, because all brokers are fenced');
   }
-  const place = chooseFirstLeader(first, count, brokers, (id) => leaders.of(id));
-  // With n live brokers, every n-th partition has the same replicas. So compute the replicas of only the first n partitions.
-  const round = Math.min(count, brokers.filter(({ live }) => live).length);
-  const placements = Array.from({ length: round }, (_, index) => choosePartitionReplicas(place + index, replicationFactor, brokers));
-  return Array.from({ length: count }, (_, index) => placements[index % round]!);
+  return [...placeReplicas(partitions, brokers, cluster)];
 }
 
 /** Checks that the cluster has enough registered brokers. @throws KafkaError INVALID_REPLICATION_FACTOR */

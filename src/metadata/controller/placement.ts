@@ -1,48 +1,167 @@
+/**
+ * Replica placement for new partitions. It first decides how many replicas each broker gets, and then of which partitions. Choosing the
+ * emptiest broker for each partition is not enough, because the racks may leave the last partitions no choice.
+ */
+import assert from 'node:assert/strict';
+import { getOrInsert } from '#platform';
+import { ReplicaCounts } from './replica-counts.ts';
+
 /** A broker that can get replicas of new partitions. */
 export interface PlaceableBroker {
   readonly id: number;
+  /** All brokers without a rack count as one rack, as in the planner. */
   readonly rack: string | null;
   /** True if the broker can lead new partitions: it is unfenced, and its disk accepts records. */
   readonly live: boolean;
 }
 
-/**
- * Chooses the preferred leader of the first new partition. The other new partitions get their preferred leaders round-robin, starting from
- * this broker. If the new partitions can be spread evenly over the live brokers, partition n gets the live broker with index n (modulo the
- * number of live brokers). Otherwise, the first new partition gets the broker that is the preferred leader of the fewest partitions.
- * @param first number of the first new partition; 0 for a new topic
- * @param count number of new partitions
- * @param leads returns the number of partitions whose preferred leader is this broker
- * @returns an index for {@link choosePartitionReplicas}
- */
-export function chooseFirstLeader(
-  first: number,
-  count: number,
-  brokers: readonly PlaceableBroker[],
-  leads: (brokerId: number) => number,
-): number {
-  const live = brokers.filter((broker) => broker.live);
-  if (count % live.length === 0) return first;
-  const fewest = Math.min(...live.map(({ id }) => leads(id)));
-  return live.findIndex(({ id }) => leads(id) === fewest);
+export interface NewPartitions {
+  readonly count: number;
+  readonly replicationFactor: number;
+  /** The partitions that the topic already has. */
+  readonly existing?: ReplicaCounts;
+}
+
+interface Rack {
+  /** Number of replicas that its brokers must still get. */
+  due: number;
+  /** Whether it has a replica of the current partition. */
+  isChosen: boolean;
+}
+
+interface Candidate {
+  readonly id: number;
+  readonly rack: Rack;
+  /** Number of replicas of the topic, including those that are due. */
+  replicas: number;
+  /** Number of replicas that it must still get, and how many of them are followers. */
+  due: number;
+  dueFollowers: number;
+  /** Whether it has a replica of the current partition. */
+  isChosen: boolean;
 }
 
 /**
- * Chooses the replicas of one partition. The preferred leader is the live broker with index `leaderIndex` (modulo the number of live
- * brokers). The other replicas follow round-robin in id order. Fenced brokers are chosen only if there are too few live brokers. Brokers in
- * racks without a replica are chosen first.
+ * Yields the replicas of each new partition. The rules, by priority:
+ * 1. Preferred leaders go round-robin over the live brokers.
+ * 2. Other brokers get replicas only if there are too few live ones.
+ * 3. Each partition is in as many racks as possible.
+ * 4. The replicas of the topic are as even as possible.
+ * 5. The remainder goes to the brokers with the fewest replicas in the cluster.
  * @param brokers in id order, at least `replicationFactor`; at least one must be live
  */
-export function choosePartitionReplicas(leaderIndex: number, replicationFactor: number, brokers: readonly PlaceableBroker[]): number[] {
-  const live = brokers.filter((broker) => broker.live);
-  const first = live[leaderIndex % live.length]!;
-  const index = brokers.indexOf(first);
-  const round = [...brokers.slice(index), ...brokers.slice(0, index)];
-  const placed = [first];
-  while (placed.length < replicationFactor) {
-    const free = round.filter((broker) => !placed.includes(broker));
-    const best = free.some((broker) => broker.live) ? free.filter((broker) => broker.live) : free;
-    placed.push(best.find(({ rack }) => rack !== null && !placed.some((other) => other.rack === rack)) ?? best[0]!);
+export function* placeReplicas(
+  { count, replicationFactor, existing = new ReplicaCounts() }: NewPartitions,
+  brokers: readonly PlaceableBroker[],
+  cluster: ReplicaCounts,
+): Generator<number[]> {
+  const racks = new Map<string | null, Rack>();
+  const toCandidate = ({ id, rack: name }: PlaceableBroker): Candidate => {
+    const rack = getOrInsert(racks, name, () => ({ due: 0, isChosen: false }));
+    return { id, rack, replicas: existing.replicasOf(id), due: 0, dueFollowers: 0, isChosen: false };
+  };
+  const emptiestFirst = (a: Candidate, b: Candidate) => cluster.replicasOf(a.id) - cluster.replicasOf(b.id);
+  const live = brokers.filter((broker) => broker.live).map(toCandidate);
+  const fenced = brokers
+    .filter((broker) => !broker.live)
+    .map(toCandidate)
+    .sort(emptiestFirst);
+  const liveFactor = Math.min(replicationFactor, live.length);
+
+  const round = rotate(live, chooseFirstLeader(existing.partitionCount, count, live, cluster));
+  for (let index = 0; index < count; index++) reserveReplica(round[index % round.length]!);
+  reserveFollowers(round.toSorted(emptiestFirst), count, liveFactor);
+
+  // Partitions with the same replicas share one list, which saves memory for topics with thousands of partitions.
+  const lists = new Map<string, number[]>();
+  for (let index = 0; index < count; index++) {
+    const chosen = chooseLiveReplicas(round, count - index, liveFactor);
+    while (chosen.length < replicationFactor) chosen.push(chooseFencedReplica(fenced));
+    for (const broker of chosen) setChosen(broker, false);
+    round.push(round.shift()!);
+    const ids = chosen.map(({ id }) => id);
+    yield getOrInsert(lists, ids.join(), () => ids);
   }
-  return placed.map(({ id }) => id);
+}
+
+/**
+ * Returns the index of the broker that leads the first new partition. If all brokers lead equally many new partitions, partition n gets
+ * broker n. Otherwise, the round starts with the broker that is the preferred leader of the fewest partitions.
+ */
+function chooseFirstLeader(firstPartition: number, count: number, live: readonly Candidate[], cluster: ReplicaCounts): number {
+  if (count % live.length === 0) return firstPartition % live.length;
+  const leaders = live.map(({ id }) => cluster.leadersOf(id));
+  return leaders.indexOf(Math.min(...leaders));
+}
+
+/** Decides how many followers each broker gets. Fills the brokers level by level, as far as their racks allow. */
+function reserveFollowers(brokers: readonly Candidate[], partitions: number, replicationFactor: number): void {
+  let followers = partitions * (replicationFactor - 1);
+  // A rack holds one replica of each partition. Only the replicas for which no rack is left may exceed that.
+  let rackMates = partitions * Math.max(0, replicationFactor - new Set(brokers.map(({ rack }) => rack)).size);
+  for (let level = Math.min(...brokers.map(({ replicas }) => replicas)); followers > 0; level++) {
+    for (const broker of brokers) {
+      const isRackMate = broker.rack.due >= partitions;
+      if (followers === 0 || broker.replicas > level || broker.due === partitions || (isRackMate && rackMates === 0)) continue;
+      if (isRackMate) rackMates--;
+      followers--;
+      broker.dueFollowers++;
+      reserveReplica(broker);
+    }
+  }
+}
+
+function reserveReplica(broker: Candidate): void {
+  broker.replicas++;
+  broker.due++;
+  broker.rack.due++;
+}
+
+/**
+ * Chooses the replicas of one partition among those that are due. Brokers and racks that need all remaining partitions come first, so the
+ * later partitions always have a solution.
+ * @param round the leader, and then the other live brokers
+ * @param remaining number of partitions without replicas, including this one
+ */
+function chooseLiveReplicas(round: readonly Candidate[], remaining: number, replicationFactor: number): Candidate[] {
+  let missing = replicationFactor;
+  const choose = (broker: Candidate) => {
+    setChosen(broker, true);
+    broker.due--;
+    broker.rack.due--;
+    missing--;
+  };
+  const chooseFollowers = (isWanted: (broker: Candidate) => boolean) => {
+    for (const broker of round) {
+      if (missing === 0) return;
+      if (broker.isChosen || broker.dueFollowers === 0 || !isWanted(broker)) continue;
+      broker.dueFollowers--;
+      choose(broker);
+    }
+  };
+  choose(round[0]!);
+  chooseFollowers(({ due }) => due === remaining);
+  chooseFollowers(({ rack }) => !rack.isChosen && rack.due >= remaining);
+  chooseFollowers(({ rack }) => !rack.isChosen);
+  chooseFollowers(({ rack }) => rack.due >= remaining);
+  assert(missing === 0, 'the reserved replicas must fit the partitions');
+  return round.filter(({ isChosen }) => isChosen);
+}
+
+function chooseFencedReplica(fenced: readonly Candidate[]): Candidate {
+  const free = fenced.filter(({ isChosen }) => !isChosen);
+  const inNewRack = free.filter(({ rack }) => !rack.isChosen);
+  const broker = (inNewRack.length > 0 ? inNewRack : free).reduce((least, each) => (each.replicas < least.replicas ? each : least));
+  broker.replicas++;
+  setChosen(broker, true);
+  return broker;
+}
+
+function setChosen(broker: Candidate, isChosen: boolean): void {
+  broker.isChosen = isChosen;
+  broker.rack.isChosen = isChosen;
+}
+
+function rotate<Item>(items: readonly Item[], first: number): Item[] {
+  return [...items.slice(first), ...items.slice(0, first)];
 }

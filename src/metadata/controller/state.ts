@@ -3,7 +3,7 @@ import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { EffectiveConfigs } from '../configs/effective-configs.ts';
 import { areAllDirectoriesCordoned, type BrokerImage, type MetadataImage } from '../image/image.ts';
 import { isInternalTopic } from '../topic-names.ts';
-import type { PreferredLeaders } from './preferred-leaders.ts';
+import type { ReplicaCounts } from './replica-counts.ts';
 import type { BrokerSessions } from './sessions.ts';
 
 /** Result of a request: the records to append as one batch, and the response to send after they are committed. */
@@ -54,8 +54,8 @@ export interface ControllerState {
   readonly configs: EffectiveConfigs;
   readonly settings: ControllerSettings;
   readonly sessions: BrokerSessions;
-  /** Number of partitions in `image` per preferred leader. A request that creates partitions must count the new partitions in a copy. */
-  readonly preferredLeaders: PreferredLeaders;
+  /** Replicas and preferred leaders per broker in `image`. A request that creates partitions must count the new partitions in a copy. */
+  readonly replicaCounts: ReplicaCounts;
   readonly random: Random;
   /** Monotonic time when this node became the controller. */
   readonly startedAt: number;

@@ -6,7 +6,6 @@ import { configRecord, createUuid } from '../testing.ts';
 import { createPartitions } from './create-partitions.ts';
 import { createTopics } from './create-topics.ts';
 import { deleteTopics } from './delete-topics.ts';
-import { choosePartitionReplicas } from './placement.ts';
 import { registerBroker } from './register-broker.ts';
 import { createRegistration, createTopicRequest, TestCluster } from './testing.ts';
 
@@ -99,34 +98,6 @@ test('fenced brokers lead no new partitions, and get replicas only if there are 
     [3, 1],
   ]);
   expect(cluster.partitions('everywhere')[0]).toMatchObject({ replicas: [1, 3, 2], isr: [1, 3], leader: 1 });
-});
-
-test.each([
-  { racks: [null, null, null, null], expected: [2, 3, 4], because: 'without racks, the next brokers in id order follow' },
-  { racks: ['a', 'a', 'b', 'b'], expected: [2, 3, 4], because: 'the next broker is already in another rack' },
-  { racks: ['a', 'b', 'b', 'a'], expected: [2, 4, 3], because: 'a broker in another rack is preferred to the next one' },
-  { racks: ['a', 'b', 'b', 'c'], expected: [2, 4, 1], because: 'every rack gets a replica before any rack gets a second one' },
-])('with racks $racks the replicas of partition 1 are $expected: $because', ({ racks, expected }) => {
-  const brokers = racks.map((rack, index) => ({ id: index + 1, rack, live: true }));
-
-  expect(choosePartitionReplicas(1, 3, brokers)).toEqual(expected);
-});
-
-test('with any assignment of brokers to racks, each replica of a partition is on a different broker, and leaders are balanced', () => {
-  const racks = fc.array(fc.option(fc.constantFrom('a', 'b', 'c')), { minLength: 1, maxLength: 6 });
-  const up = fc.array(fc.boolean(), { minLength: 6, maxLength: 6 });
-  fc.assert(
-    fc.property(racks, up, fc.nat(20), fc.integer({ min: 1, max: 6 }), (list, states, partition, wanted) => {
-      const brokers = list.map((rack, index) => ({ id: index + 1, rack, live: index === 0 || states[index]! }));
-      const live = brokers.filter((broker) => broker.live).map(({ id }) => id);
-      const factor = Math.min(wanted, brokers.length);
-      const replicas = choosePartitionReplicas(partition, factor, brokers);
-
-      expect(new Set(replicas).size).toBe(factor);
-      expect(replicas[0]).toBe(live[partition % live.length]);
-      expect(replicas.filter((id) => live.includes(id))).toHaveLength(Math.min(factor, live.length));
-    }),
-  );
 });
 
 test('creating a topic that exists returns an error and does not change the topic (M2)', () => {
