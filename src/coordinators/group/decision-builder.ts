@@ -86,7 +86,7 @@ export class DecisionBuilder {
   }
 
   decision<Response>(
-    options: Pick<Decision<Response, GroupRecord>, 'response' | 'transaction' | 'maySplit'> = {},
+    options: Pick<Decision<Response, GroupRecord>, 'response' | 'transaction' | 'maySplit' | 'onApplied'> = {},
   ): Decision<Response, GroupRecord> {
     return {
       ...options,

@@ -368,6 +368,7 @@ export class TestCoordinator {
       this.log.push({ key, value, producerId });
       this.core.replay(groupRecordCodec.decode(key, value)!, { offset: BigInt(this.log.length - 1), producerId, producerEpoch });
     }
+    decision.onApplied?.();
     this.#deliver(decision.deferredResponses ?? []);
   }
 

@@ -258,6 +258,7 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
       this.#sendDeferred(decision.onAppendFailure?.(error, scope) ?? [], []);
       return;
     }
+    decision.onApplied?.();
     if (request !== undefined && response === undefined) this.#pendingRequests.set(scope.requestId, request);
     if (request !== undefined && response !== undefined) {
       const pending = this.#removePendingRequests(deferred);

@@ -4,6 +4,7 @@ import { type Assignment, emptyAssignment } from '../modern/assignment.ts';
 import { ModernGroupDraft } from '../modern/draft.ts';
 import type { StreamsGroupRecord } from '../records.ts';
 import { assignTasks } from './assignor/assign-tasks.ts';
+import type { TaskOffsets } from './member.ts';
 import { memberTombstones } from './member-records.ts';
 import type { StreamsGroup } from './streams-group.ts';
 import { toTaskLists } from './tasks.ts';
@@ -15,6 +16,9 @@ const standbyConfig = 'num.standby.replicas';
 
 /** Collects the records that one request writes for a streams group. */
 export class StreamsGroupDraft extends ModernGroupDraft<StreamsGroup, StreamsGroupRecord> {
+  /** The task offsets in the current heartbeat. The group gets them after the records, which may create the member or the group. */
+  reported: { readonly memberId: string; readonly offsets: TaskOffsets | undefined } | undefined;
+
   /** The group's topology with the current topics. @throws KafkaError STREAMS_INVALID_TOPOLOGY */
   get topology(): ConfiguredTopology {
     return this.group.configure(this.builder.services.topics);
@@ -31,13 +35,12 @@ export class StreamsGroupDraft extends ModernGroupDraft<StreamsGroup, StreamsGro
     this.bumpGroupEpoch();
   }
 
-  /** Keeps the offsets that a heartbeat reports. They are dropped while memory is scarce, because only tools read them. */
+  /** Keeps the offsets that a heartbeat reports. They are dropped while memory is scarce, because assignments are valid without them. */
   reportTaskOffsets({ memberId, taskOffsets, taskEndOffsets }: StreamsGroupHeartbeatRequest): void {
-    const { original } = this;
-    if ((taskOffsets === null && taskEndOffsets === null) || !original.members.has(memberId)) return;
-    const known = original.taskOffsets.get(memberId);
+    if (taskOffsets === null && taskEndOffsets === null) return;
+    const known = this.original.taskOffsets.get(memberId);
     const offsets = { taskOffsets: taskOffsets ?? known?.taskOffsets ?? [], taskEndOffsets: taskEndOffsets ?? known?.taskEndOffsets ?? [] };
-    original.setTaskOffsets(memberId, this.builder.services.memory.isScarce ? undefined : offsets);
+    this.reported = { memberId, offsets: this.builder.services.memory.isScarce ? undefined : offsets };
   }
 
   requestShutdown(memberId: string): void {
@@ -65,8 +68,11 @@ export class StreamsGroupDraft extends ModernGroupDraft<StreamsGroup, StreamsGro
     return { kind: 'streams-target', key: { groupId: this.groupId }, value: { assignmentEpoch, assignmentTimestamp } };
   }
 
+  /** Also counts the reported offsets, because each of them takes a step. */
   protected get partitionCount(): number {
-    return this.topology.taskGroups.reduce((sum, { tasks }) => sum + tasks, 0) * (1 + Number(this.#assignmentConfigs[standbyConfig]));
+    let count = this.topology.taskGroups.reduce((sum, { tasks }) => sum + tasks, 0) * (1 + Number(this.#assignmentConfigs[standbyConfig]));
+    for (const { memberId } of this.group.members.values()) count += this.#taskOffsetsOf(memberId).length;
+    return count;
   }
 
   computeTargets(): Steps<Map<string, Assignment>> {
@@ -75,12 +81,18 @@ export class StreamsGroupDraft extends ModernGroupDraft<StreamsGroup, StreamsGro
       memberId,
       processId,
       previous: group.targetAssignments.get(memberId) ?? emptyAssignment,
+      taskOffsets: this.#taskOffsetsOf(memberId),
     }));
     return assignTasks(members, this.topology.taskGroups, Number(this.#assignmentConfigs[standbyConfig]));
   }
 
   protected targetRecord(memberId: string, target: Assignment): StreamsGroupRecord {
     return { kind: 'streams-target-member', key: { groupId: this.groupId, memberId }, value: toTaskLists(target) };
+  }
+
+  #taskOffsetsOf(memberId: string): TaskOffsets['taskOffsets'] {
+    const offsets = this.reported?.memberId === memberId ? this.reported.offsets : this.original.taskOffsets.get(memberId);
+    return offsets?.taskOffsets ?? [];
   }
 
   get #validatedEpoch(): number {

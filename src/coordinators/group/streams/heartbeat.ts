@@ -61,13 +61,13 @@ export function processHeartbeat(
   if (owned !== undefined) checkTasks(draft, owned);
   if (hasChanged || draft.isOutdated) draft.bumpGroupEpoch();
   else draft.bumpEpochIfTopicsChanged();
+  draft.reportTaskOffsets(request);
   if (!isDelayed) draft.updateTargetAssignment();
   if (request.shutdownApplication) draft.requestShutdown(request.memberId);
 
   const member = updateAssignment(draft, request.memberId, owned);
   const { group } = draft;
   const status = listStatus(draft, member);
-  draft.reportTaskOffsets(request);
   const { heartbeatIntervalMs, taskOffsetIntervalMs, acceptableRecoveryLag } = builder.services.streamsConfigOf(groupId);
   const includesTasks =
     request.memberEpoch === 0 ||

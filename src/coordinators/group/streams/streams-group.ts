@@ -35,7 +35,7 @@ export class StreamsGroup extends ModernGroup<StreamsMember, Assignment> impleme
    * The member that has requested a shutdown of the whole application. Not stored, because all members receive the request within seconds.
    */
   shutdownRequestedBy: string | undefined;
-  /** The last task offsets of each member, for StreamsGroupDescribe. Not stored, because members report them periodically. */
+  /** The last task offsets of each member, for the assignor and for tools. Not stored, because members report them periodically. */
   readonly taskOffsets = new IdMap<string, TaskOffsets>();
   /** The subtopology that reads each source topic. */
   #subtopologyBySource: ReadonlyMap<string, string> = new Map();

@@ -63,7 +63,11 @@ export class StreamsRequests {
     const draft = new StreamsGroupDraft(group, builder);
     const { response, member } = processHeartbeat(draft, request, caller, this.#isFirstAssignmentDelayed(group, builder));
     this.#updateTimeouts(groupId, previous, member, builder);
-    return builder.decision({ response: { response, topicsToCreate: draft.topology.topicsToCreate } });
+    const { reported } = draft;
+    return builder.decision({
+      response: { response, topicsToCreate: draft.topology.topicsToCreate },
+      onApplied: reported && (() => this.require(groupId).setTaskOffsets(memberId, reported.offsets)),
+    });
   }
 
   /** @throws KafkaError GROUP_ID_NOT_FOUND */

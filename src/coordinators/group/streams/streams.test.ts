@@ -367,3 +367,26 @@ test('a member learns how often to report its task offsets, and the group is des
 
   expect(describe(groups).members).toMatchObject([{ taskOffsets: offsets(5n), taskEndOffsets: offsets(9n) }]);
 });
+
+const onDisk = (...partitions: number[]) => ({
+  taskOffsets: partitions.map((partition) => ({ subtopologyId: '0', partition, offset: 9n })),
+});
+
+test('a joining member gets the tasks whose offsets it reports', () => {
+  const groups = start();
+  const [a, b] = [new TestStreamThread(groups, 'a'), new TestStreamThread(groups, 'b')];
+  a.heartbeat();
+
+  b.heartbeat(onDisk(0, 3));
+  settle(a, b);
+
+  expect(b.active).toEqual(['0_0', '0_3']);
+});
+
+test('the first member of a new group keeps the task offsets of its join, because clients do not repeat them', () => {
+  const groups = start();
+
+  new TestStreamThread(groups, 'a').heartbeat(onDisk(1, 2));
+
+  expect(describe(groups).members).toMatchObject([onDisk(1, 2)]);
+});

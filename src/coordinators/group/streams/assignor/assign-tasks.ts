@@ -1,7 +1,9 @@
 import { getOrInsert, IdMap, type Steps } from '#platform';
 import { type Assignment, eachPartition } from '../../modern/assignment.ts';
+import type { TaskOffsets } from '../member.ts';
 import { parseTaskKey, type TaskRole, taskKey } from '../tasks.ts';
 import type { TaskGroup } from '../topology/configure-topology.ts';
+import { distribute, type Holders, type Task } from './distribute.ts';
 import { Process, ProcessesByLoad, Quota, type Thread } from './load.ts';
 
 export interface AssignableMember {
@@ -10,17 +12,24 @@ export interface AssignableMember {
   readonly processId: string;
   /** The previous target assignment. */
   readonly previous: Assignment;
+  /** The state that the member has reported. All threads of its process can use this state. */
+  readonly taskOffsets?: TaskOffsets['taskOffsets'] | undefined;
 }
 
-interface Task {
-  readonly name: string;
-  readonly subtopologyId: string;
-  readonly partition: number;
+/** The members that had a task in the previous assignment, and the processes with its state. */
+interface TaskHistory {
+  readonly active: Thread[];
+  readonly standby: Thread[];
+  /** The most recent copies of the state, in descending order of their offsets. */
+  readonly copies: { readonly process: Process; readonly offset: bigint }[];
 }
+
+/** Further copies of a task are ignored, so that each step stays short. */
+const maxCopies = 8;
 
 /**
- * Assigns each task to one member, and its standby replicas to others, like Kafka's `sticky` assignor. Members keep their tasks as long as
- * the load stays balanced. If the member of a task has left, a member with a standby replica takes over.
+ * Assigns each task to one member, and its standby replicas to others, like Kafka's `sticky` assignor. Active tasks are first distributed
+ * over the processes, which own the state, and then over their threads.
  * @param standbyReplicas number of standby replicas of each stateful task. There are fewer if the group has too few processes.
  */
 export function* assignTasks(
@@ -31,44 +40,45 @@ export function* assignTasks(
   const assigned = new IdMap(members.map(({ memberId }) => [memberId, new Map<string, Set<number>>()]));
   if (members.length === 0) return assigned;
   const { processes, threads } = groupByProcess(members);
-  const previous = yield* findPreviousThreads(members, threads);
-  const active = yield* listTasks(taskGroups);
-  const stateful = yield* listTasks(taskGroups.filter(({ isStateful }) => isStateful));
-  const quotas = {
-    active: new Quota(active.length, members.length),
-    all: new Quota(active.length + stateful.length * standbyReplicas, members.length),
-  };
+  const tasks = yield* listTasks(taskGroups);
+  const histories = yield* findHistories(tasks, members, threads);
+  const stateful = tasks.filter(({ isStateful }) => isStateful);
+  const quota = new Quota(tasks.length + stateful.length * standbyReplicas, members.length);
   const record = (role: TaskRole, { subtopologyId, partition }: Task, thread: Thread) => {
-    const tasks = assigned.get(thread.memberId)!;
-    const key = taskKey(role, subtopologyId);
-    getOrInsert(tasks, key, () => new Set()).add(partition);
-    if (role === 'active') quotas.active.count(thread);
-    quotas.all.count(thread);
+    getOrInsert(assigned.get(thread.memberId)!, taskKey(role, subtopologyId), () => new Set()).add(partition);
+    quota.count(thread);
   };
-  const keep = (role: TaskRole, task: Task, candidates: readonly Thread[], quota: Quota): boolean => {
-    const free = candidates.filter((thread) => quota.allows(thread) && !thread.process.has(task.name));
-    if (free.length === 0) return false;
-    const thread = free.reduce((least, each) => (each.process.load < least.process.load ? each : least));
+  const add = (role: TaskRole, task: Task, thread: Thread) => {
     thread.process.add(task.name, thread);
     record(role, task, thread);
-    return true;
   };
 
-  const moved = yield* filterInSteps(active, (task) => !keep('active', task, previous.active(task), quotas.active));
-  const remaining = yield* filterInSteps(moved, (task) => !keep('active', task, previous.standby(task), quotas.active));
-  // This order gives each process tasks of all subtopologies, because their costs may differ.
-  const byLoad = new ProcessesByLoad(processes);
-  for (const task of remaining) {
-    record('active', task, byLoad.addToLeastLoaded(task.name)!);
+  const holders = new Map<Task, Holders<Process>>();
+  for (const task of tasks) {
+    holders.set(task, findHoldingProcesses(histories.get(task.name)!));
+    yield;
+  }
+  const weights = new Map(processes.map((process) => [process, process.threads.length]));
+  for (const [process, ofProcess] of yield* distribute(tasks, weights, (task) => holders.get(task)!)) {
+    const equalWeights = new Map(process.threads.map((thread) => [thread, 1]));
+    const byThread = yield* distribute([...ofProcess], equalWeights, ({ name }) => findHoldingThreads(histories.get(name)!, process));
+    for (const [thread, ofThread] of byThread)
+      for (const task of ofThread) {
+        add('active', task, thread);
+        yield;
+      }
     yield;
   }
 
-  // A member that was active still has the state of the task, so it is the best standby.
   const missing: Task[] = [];
   for (const task of stateful) {
+    const { active, standby, copies } = histories.get(task.name)!;
     for (let copy = 0; copy < standbyReplicas; copy++) {
-      const isKept = keep('standby', task, previous.active(task), quotas.all) || keep('standby', task, previous.standby(task), quotas.all);
-      if (!isKept) missing.push(task);
+      // A member that was active still has the state of the task, so it is the best standby.
+      const candidates = [...active, ...standby, ...copies.map(({ process }) => process.leastLoadedThread)];
+      const thread = candidates.find((each) => quota.allows(each) && !each.process.has(task.name));
+      if (thread === undefined) missing.push(task);
+      else add('standby', task, thread);
       yield;
     }
   }
@@ -96,41 +106,60 @@ function groupByProcess(members: readonly AssignableMember[]): {
   return { processes: [...processes.values()], threads };
 }
 
-/** Finds the members that previously had a task, as active or standby. */
-function* findPreviousThreads(members: readonly AssignableMember[], threads: ReadonlyMap<string, Thread>) {
-  const previous = { active: new Map<string, Thread[]>(), standby: new Map<string, Thread[]>() };
-  for (const { memberId, previous: tasks } of members) {
-    for (const [key, partition] of eachPartition(tasks)) {
+/** Collects the history of each task, by its name. Ignores tasks that the topology does not have. */
+function* findHistories(
+  tasks: readonly Task[],
+  members: readonly AssignableMember[],
+  threads: ReadonlyMap<string, Thread>,
+): Steps<Map<string, TaskHistory>> {
+  const histories = new Map<string, TaskHistory>();
+  for (const { name } of tasks) {
+    histories.set(name, { active: [], standby: [], copies: [] });
+    yield;
+  }
+  for (const { memberId, previous, taskOffsets = [] } of members) {
+    const thread = threads.get(memberId)!;
+    for (const [key, partition] of eachPartition(previous)) {
       const { role, subtopologyId } = parseTaskKey(key);
-      const found = previous[role === 'active' ? 'active' : 'standby'];
-      const name = taskName(subtopologyId, partition);
-      getOrInsert(found, name, () => []).push(threads.get(memberId)!);
+      histories.get(taskName(subtopologyId, partition))?.[role === 'active' ? 'active' : 'standby'].push(thread);
+      yield;
+    }
+    for (const { subtopologyId, partition, offset } of taskOffsets) {
+      const history = histories.get(taskName(subtopologyId, partition));
+      if (history !== undefined) addCopy(history, thread.process, offset);
       yield;
     }
   }
-  return {
-    active: ({ name }: Task) => previous.active.get(name) ?? [],
-    standby: ({ name }: Task) => previous.standby.get(name) ?? [],
-  };
+  return histories;
+}
+
+function addCopy({ copies }: TaskHistory, process: Process, offset: bigint): void {
+  if (copies.some((copy) => copy.process === process && copy.offset >= offset)) return;
+  copies.splice(copies.findLastIndex((copy) => copy.offset >= offset) + 1, 0, { process, offset });
+  copies.splice(maxCopies);
+}
+
+/** A standby replica counts as more recent than any reported state, because it follows the changelog. */
+function findHoldingProcesses({ active, standby, copies }: TaskHistory): Holders<Process> {
+  const processesOf = (list: readonly { readonly process: Process }[]) => [...new Set(list.map(({ process }) => process))];
+  const recent = standby.length > 0 ? standby : copies.filter(({ offset }) => offset === copies[0]!.offset);
+  return { active: processesOf(active), recent: processesOf(recent), all: processesOf([...active, ...standby, ...copies]) };
+}
+
+function findHoldingThreads(history: TaskHistory, process: Process): Holders<Thread> {
+  const active = history.active.filter((thread) => thread.process === process);
+  const recent = history.standby.filter((thread) => thread.process === process);
+  return { active, recent, all: [...active, ...recent] };
 }
 
 function* listTasks(taskGroups: readonly TaskGroup[]): Steps<Task[]> {
   const all: Task[] = [];
-  for (const { subtopologyId, tasks } of [...taskGroups].sort((a, b) => (a.subtopologyId < b.subtopologyId ? -1 : 1)))
+  for (const { subtopologyId, tasks, isStateful } of [...taskGroups].sort((a, b) => (a.subtopologyId < b.subtopologyId ? -1 : 1)))
     for (let partition = 0; partition < tasks; partition++) {
-      all.push({ name: taskName(subtopologyId, partition), subtopologyId, partition });
+      all.push({ name: taskName(subtopologyId, partition), subtopologyId, partition, isStateful });
       yield;
     }
   return all;
-}
-
-function* filterInSteps<Item>(items: readonly Item[], isWanted: (item: Item) => boolean): Steps<Item[]> {
-  const wanted: Item[] = [];
-  for (const item of items) {
-    if (isWanted(item)) wanted.push(item);
-    yield;
-  }
-  return wanted;
 }
 
 function taskName(subtopologyId: string, partition: number): string {

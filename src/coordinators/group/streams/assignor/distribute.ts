@@ -1,0 +1,220 @@
+import { getOrInsert, type Steps } from '#platform';
+
+export interface Task {
+  readonly name: string;
+  readonly subtopologyId: string;
+  readonly partition: number;
+  readonly isStateful: boolean;
+}
+
+/** The owners that can run a task without restoring all of its state. */
+export interface Holders<Owner> {
+  /** Owners on which the task is active. */
+  readonly active: readonly Owner[];
+  /** Owners with the most recent copy of the state. */
+  readonly recent: readonly Owner[];
+  readonly all: readonly Owner[];
+}
+
+/** Limits for the tasks of one subtopology on one owner, from the strictest to none. */
+const spreadLimits = ['rounded down', 'rounded up', 'none'] as const;
+type SpreadLimit = (typeof spreadLimits)[number];
+
+/** Keeps the search for swaps linear, whatever members report. */
+const searchStepsPerTask = 50;
+const roundingError = 1e-9;
+
+/**
+ * Distributes active tasks over owners: the processes of a group, or the threads of a process. The rules, by priority:
+ * 1. Each owner gets its share of all tasks, rounded down or up.
+ * 2. Tasks stay where they run, or go to their state.
+ * 3. Each owner gets its share of each subtopology, because their costs differ.
+ * @param weights number of threads of each owner
+ */
+export function* distribute<Owner>(
+  tasks: readonly Task[],
+  weights: ReadonlyMap<Owner, number>,
+  holdersOf: (task: Task) => Holders<Owner>,
+): Steps<ReadonlyMap<Owner, ReadonlySet<Task>>> {
+  if (weights.size === 1) return new Map(weights.keys().map((owner) => [owner, new Set(tasks)]));
+  const distribution = new Distribution(tasks, weights, holdersOf);
+  // Tasks with a single holder come first, so that an owner gives up the tasks whose state also exists elsewhere.
+  const { single = [], several = [] } = Object.groupBy(tasks, (task) => (holdersOf(task).all.length > 1 ? 'several' : 'single'));
+  let open = [...single, ...several];
+  for (const kind of ['active', 'recent'] as const)
+    for (const limit of spreadLimits) open = yield* distribution.giveToHolders(open, kind, limit);
+  const rest = new Map<string, Task[]>();
+  for (const task of open) {
+    if (!task.isStateful || !(yield* distribution.swapIn(task))) getOrInsert(rest, task.subtopologyId, () => []).push(task);
+    yield;
+  }
+  for (const limit of spreadLimits) for (const [id, left] of rest) rest.set(id, yield* distribution.deal(left, limit));
+  yield* distribution.spreadMoves();
+  return distribution.tasksByOwner;
+}
+
+/** Divides a number of tasks in proportion to weights. The first owners that exceed their rounded-down shares get the remainder. */
+class Shares<Owner> {
+  readonly #counts = new Map<Owner, number>();
+  readonly #shareOf: (owner: Owner) => number;
+  #remainder: number;
+
+  constructor(tasks: number, weights: ReadonlyMap<Owner, number>) {
+    const total = weights.values().reduce((sum, weight) => sum + weight, 0);
+    this.#shareOf = (owner) => (tasks * weights.get(owner)!) / total;
+    this.#remainder = weights.values().reduce((left, weight) => left - Math.floor((tasks * weight) / total), tasks);
+  }
+
+  /** The exact share of an owner, minus its tasks. */
+  roomOf(owner: Owner): number {
+    return this.#shareOf(owner) - (this.#counts.get(owner) ?? 0);
+  }
+
+  allows(owner: Owner, limit: SpreadLimit = 'rounded up'): boolean {
+    const room = this.roomOf(owner);
+    return limit === 'none' || room >= 1 || (limit === 'rounded up' && room > 0 && this.#remainder > 0);
+  }
+
+  change(owner: Owner, by: 1 | -1): void {
+    const wasAbove = this.roomOf(owner) < 0;
+    this.#counts.set(owner, (this.#counts.get(owner) ?? 0) + by);
+    if (wasAbove || this.roomOf(owner) < 0) this.#remainder -= by;
+  }
+}
+
+/** A step in a chain of swaps. Without a task, the owner passes its part of the remainder to `from`. */
+interface Swap<Owner> {
+  readonly from?: Owner;
+  readonly task?: Task;
+}
+
+class Distribution<Owner> {
+  readonly tasksByOwner: ReadonlyMap<Owner, Set<Task>>;
+  readonly #owners: readonly Owner[];
+  readonly #holdersOf: (task: Task) => Holders<Owner>;
+  readonly #total: Shares<Owner>;
+  readonly #sharesOf: (task: Task) => Shares<Owner>;
+  /** Full owners from which no chain of swaps leads to one with room. */
+  readonly #deadEnds = new Set<Owner>();
+  #searchSteps: number;
+
+  constructor(tasks: readonly Task[], weights: ReadonlyMap<Owner, number>, holdersOf: (task: Task) => Holders<Owner>) {
+    this.#owners = [...weights.keys()];
+    this.tasksByOwner = new Map(this.#owners.map((owner) => [owner, new Set()]));
+    this.#holdersOf = holdersOf;
+    this.#total = new Shares(tasks.length, weights);
+    const subtopologies = Map.groupBy(tasks, ({ subtopologyId }) => subtopologyId);
+    const shares = new Map<string, Shares<Owner>>();
+    this.#sharesOf = ({ subtopologyId: id }) => getOrInsert(shares, id, () => new Shares(subtopologies.get(id)!.length, weights));
+    this.#searchSteps = tasks.length * searchStepsPerTask;
+  }
+
+  /** Gives each task to its holder with the most room. @returns the tasks that are left */
+  *giveToHolders(tasks: readonly Task[], kind: keyof Holders<Owner>, limit: SpreadLimit): Steps<Task[]> {
+    const left: Task[] = [];
+    for (const task of tasks) {
+      const [owner] = this.#findTakers(this.#holdersOf(task)[kind], task, limit);
+      if (owner === undefined) left.push(task);
+      else this.#change(owner, task, 1);
+      yield;
+    }
+    return left;
+  }
+
+  /** Gives a task to a holder, which may pass another task on to a holder of that one. @returns false if no such chain exists */
+  *swapIn(task: Task): Steps<boolean> {
+    const swaps = new Map<Owner, Swap<Owner>>();
+    const reach = (owners: readonly Owner[], swap: Swap<Owner>): boolean => {
+      this.#searchSteps -= 1 + owners.length;
+      for (const owner of owners) {
+        if (swaps.has(owner) || this.#deadEnds.has(owner)) continue;
+        swaps.set(owner, swap);
+        if (!this.#total.allows(owner)) continue;
+        this.#applySwaps(owner, swaps);
+        return true;
+      }
+      return false;
+    };
+    if (reach(this.#holdersOf(task).all, { task })) return true;
+    let hasTriedRemainder = false;
+    for (const from of swaps.keys()) {
+      if (this.#searchSteps <= 0) return false;
+      for (const other of this.tasksByOwner.get(from)!) {
+        if (reach(this.#holdersOf(other).all, { from, task: other })) return true;
+        yield;
+      }
+      if (hasTriedRemainder || this.#total.roomOf(from) <= 0) continue;
+      hasTriedRemainder = true;
+      const roundedUp = this.#owners.filter((owner) => this.#total.roomOf(owner) < 0);
+      reach(roundedUp, { from });
+    }
+    for (const owner of swaps.keys()) this.#deadEnds.add(owner);
+    return false;
+  }
+
+  /** Deals tasks of one subtopology in rounds, starting with the owners that have the most room. @returns the tasks that are left */
+  *deal(tasks: readonly Task[], limit: SpreadLimit): Steps<Task[]> {
+    let next = 0;
+    for (let takers = this.#owners; takers.length > 0 && next < tasks.length; ) {
+      takers = this.#findTakers(takers, tasks[next]!, limit);
+      for (const owner of takers) {
+        if (next === tasks.length) break;
+        if (this.#allows(owner, tasks[next]!, limit)) this.#change(owner, tasks[next++]!, 1);
+        yield;
+      }
+      yield;
+    }
+    return tasks.slice(next);
+  }
+
+  /** Lets owners give up other tasks instead, where that spreads the subtopologies better. No additional task moves. */
+  *spreadMoves(): Steps<void> {
+    for (const [to, tasks] of this.tasksByOwner)
+      for (const task of tasks) {
+        const { active, all } = this.#holdersOf(task);
+        if (active[0] !== undefined && !all.includes(to)) yield* this.#improveMove(task, active[0], to);
+        yield;
+      }
+  }
+
+  *#improveMove(moved: Task, from: Owner, to: Owner): Steps<void> {
+    const needOf = (task: Task) => this.#sharesOf(task).roomOf(to) - this.#sharesOf(task).roomOf(from);
+    if (needOf(moved) >= 0) return;
+    // A swap changes both needs by two, so a smaller difference gains nothing.
+    let best = { task: moved, need: needOf(moved) + 2 + roundingError };
+    for (const task of this.tasksByOwner.get(from)!) {
+      if (this.#searchSteps-- <= 0) break;
+      if (needOf(task) > best.need) best = { task, need: needOf(task) };
+      yield;
+    }
+    if (best.task === moved) return;
+    this.#change(to, moved, -1);
+    this.#change(from, best.task, -1);
+    this.#change(from, moved, 1);
+    this.#change(to, best.task, 1);
+  }
+
+  #applySwaps(last: Owner, swaps: ReadonlyMap<Owner, Swap<Owner>>): void {
+    for (let to: Owner | undefined = last; to !== undefined; to = swaps.get(to)!.from) {
+      const { from, task } = swaps.get(to)!;
+      if (task === undefined) continue;
+      if (from !== undefined) this.#change(from, task, -1);
+      this.#change(to, task, 1);
+    }
+  }
+
+  #findTakers(owners: readonly Owner[], task: Task, limit: SpreadLimit): Owner[] {
+    return owners.filter((owner) => this.#allows(owner, task, limit)).sort((a, b) => this.#total.roomOf(b) - this.#total.roomOf(a));
+  }
+
+  #allows(owner: Owner, task: Task, limit: SpreadLimit): boolean {
+    return this.#total.allows(owner) && this.#sharesOf(task).allows(owner, limit);
+  }
+
+  #change(owner: Owner, task: Task, by: 1 | -1): void {
+    if (by === 1) this.tasksByOwner.get(owner)!.add(task);
+    else this.tasksByOwner.get(owner)!.delete(task);
+    this.#total.change(owner, by);
+    this.#sharesOf(task).change(owner, by);
+  }
+}

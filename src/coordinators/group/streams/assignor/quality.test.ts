@@ -1,0 +1,139 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { finishSteps } from '#platform';
+import { emptyAssignment } from '../../modern/assignment.ts';
+import { type TaskRole, toTaskLists } from '../tasks.ts';
+import { listTasks } from '../testing.ts';
+import type { TaskGroup } from '../topology/configure-topology.ts';
+import { type AssignableMember, assignTasks } from './assign-tasks.ts';
+
+type Members = readonly AssignableMember[];
+
+const toTopology = (sizes: readonly number[]) => sizes.map((tasks, index) => ({ subtopologyId: String(index), tasks, isStateful: true }));
+const topologies = fc.array(fc.integer({ min: 1, max: 12 }), { minLength: 1, maxLength: 5 }).map(toTopology);
+/** The number of threads of each process. */
+const groups = fc.array(fc.integer({ min: 1, max: 3 }), { minLength: 1, maxLength: 6 });
+const equalGroups = groups.map((threads) => threads.map(() => threads[0]!));
+
+/** Creates the threads of a process. Only the first one reports the tasks on its disk. */
+function startProcess(process: number, threads: number, onDisk: readonly string[] = [], offset = 100n): AssignableMember[] {
+  const taskOffsets = onDisk
+    .map((task) => task.split('_'))
+    .map(([id, partition]) => ({ subtopologyId: id!, partition: Number(partition), offset }));
+  return Array.from({ length: threads }, (_, thread) => ({
+    memberId: `${process}-${thread}`,
+    processId: String(process),
+    previous: emptyAssignment,
+    taskOffsets: thread === 0 ? taskOffsets : [],
+  }));
+}
+
+const startGroup = (group: readonly number[]) => group.flatMap((threads, process) => startProcess(process, threads));
+
+/** Assigns the tasks, and checks that the threads get all of them in equal shares. */
+function rebalance(members: Members, topology: readonly TaskGroup[], standbyReplicas = 0): Members {
+  const assigned = finishSteps(assignTasks(members, topology, standbyReplicas));
+  const active = [...assigned.values()].map((tasks) => listTasks(toTaskLists(tasks).activeTasks));
+  const total = topology.reduce((sum, { tasks }) => sum + tasks, 0);
+  expect([active.flat().length, new Set(active.flat()).size]).toEqual([total, total]);
+  expect(gapOf(active.map(({ length }) => length))).toBeLessThanOrEqual(1);
+  return members.map((member) => ({ ...member, previous: assigned.get(member.memberId)! }));
+}
+
+function tasksOf(members: Members, process: number, role: TaskRole = 'active'): string[] {
+  return listTasks(
+    members.filter(({ processId }) => processId === String(process)).flatMap(({ previous }) => toTaskLists(previous)[`${role}Tasks`]),
+  );
+}
+
+const gapOf = (counts: readonly number[]) => Math.max(...counts) - Math.min(...counts);
+
+/** The largest difference between the tasks that a process has of a subtopology, and its exact share of them. */
+function skewOf(members: Members, group: readonly number[], topology: readonly TaskGroup[]): number {
+  const skews = group.flatMap((threads, process) =>
+    topology.map(({ subtopologyId, tasks }) => {
+      const own = tasksOf(members, process).filter((task) => task.startsWith(`${subtopologyId}_`));
+      return Math.abs(own.length - (tasks * threads) / members.length);
+    }),
+  );
+  return Math.max(...skews);
+}
+
+test('equal processes get equal shares of each subtopology, also if one of them has started first', () => {
+  fc.assert(
+    fc.property(equalGroups, topologies, fc.boolean(), (group, topology, hasFirst) => {
+      const first = hasFirst ? rebalance(startProcess(0, group[0]!), topology) : [];
+
+      const members = rebalance([...first, ...startGroup(group).slice(first.length)], topology);
+
+      expect(skewOf(members, group, topology)).toBeLessThan(1);
+    }),
+  );
+});
+
+test('when any processes join one by one, each subtopology stays within two tasks of their shares', () => {
+  fc.assert(
+    fc.property(groups, topologies, (group, topology) => {
+      let members: Members = [];
+
+      for (const member of startGroup(group)) members = rebalance([...members, member], topology);
+
+      expect(skewOf(members, group, topology)).toBeLessThanOrEqual(2);
+    }),
+  );
+});
+
+test('after a cold start, no task is restored if a balanced assignment without restores exists', () => {
+  const disks = fc.tuple(groups, topologies).chain(([group, topology]) => {
+    const before = rebalance(startGroup(group), topology);
+    const tasks = group.flatMap((_, process) => tasksOf(before, process));
+    const owners = group.flatMap((_, process) => tasksOf(before, process).map(() => process));
+    const copies = fc.tuple(...group.map(() => fc.subarray(tasks, { maxLength: Math.ceil(tasks.length / group.length) })));
+    return fc.tuple(fc.shuffledSubarray(tasks, { minLength: tasks.length }), copies).map(([shuffled, others]) => {
+      const onDisk = others.map((copied, process) => [...copied, ...shuffled.filter((_, index) => owners[index] === process)]);
+      return { group, topology, onDisk };
+    });
+  });
+  fc.assert(
+    fc.property(disks, ({ group, topology, onDisk }) => {
+      const started = group.flatMap((threads, process) => startProcess(process, threads, onDisk[process]));
+
+      const members = rebalance(started, topology);
+
+      expect(onDisk.flatMap((tasks, process) => tasksOf(members, process).filter((task) => !tasks.includes(task)))).toEqual([]);
+    }),
+  );
+});
+
+test('a process that restarts gets only tasks that it has on its disk', () => {
+  fc.assert(
+    fc.property(equalGroups, topologies, (others, topology) => {
+      const [process, threads] = [others.length, others[0]!];
+      const before = rebalance(startGroup([...others, threads]), topology);
+      const onDisk = tasksOf(before, process);
+      const meanwhile = rebalance(before.slice(0, -threads), topology);
+
+      const after = rebalance([...meanwhile, ...startProcess(process, threads, onDisk)], topology);
+
+      expect(onDisk).toEqual(expect.arrayContaining(tasksOf(after, process)));
+    }),
+  );
+});
+
+test('the most recent copy of the state becomes active, and the next one its standby replica', () => {
+  const started = [10n, 20n, 30n].flatMap((offset, process) => startProcess(process, 1, ['0_0', '0_7', 'unknown_0'], offset));
+
+  const members = rebalance(started, toTopology([1]), 1);
+
+  expect([tasksOf(members, 2), tasksOf(members, 1, 'standby')]).toEqual([['0_0'], ['0_0']]);
+});
+
+test('the number of steps is linear, even if the reported state needs long chains of swaps', () => {
+  const tasks = Array.from({ length: 2_000 }, (_, partition) => `0_${partition}`);
+  // Each process shares ten tasks with the next one. The first process also has the second half of all tasks.
+  const members = Array.from({ length: 100 }, (_, process) =>
+    startProcess(process, 1, [...tasks.slice(10 * process, 10 * process + 20), ...(process === 0 ? tasks.slice(1_000) : [])]),
+  ).flat();
+
+  expect([...assignTasks(members, toTopology([tasks.length]), 2)].length).toBeLessThan(70 * tasks.length);
+});
