@@ -46,6 +46,8 @@ export const handleShareFetch = handler(
     const { caller } = context;
     const { image, share } = dependencies;
     const { groupId, memberId } = checkShareMember(request, context, dependencies);
+    if (request.shareSessionEpoch === 0 && hasAcknowledgements(request))
+      throw new KafkaError('INVALID_REQUEST', 'a request that opens a share session cannot acknowledge records');
     const partitions = share.sessions.update({
       groupId,
       memberId,
@@ -74,6 +76,10 @@ export const handleShareFetch = handler(
     return results.toResponse(groupId, dependencies);
   },
 );
+
+function hasAcknowledgements({ topics }: ShareFetchRequest): boolean {
+  return topics.some(({ partitions }) => partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0));
+}
 
 /** @throws KafkaError INVALID_REQUEST, GROUP_AUTHORIZATION_FAILED, UNSUPPORTED_VERSION */
 export function checkShareMember(

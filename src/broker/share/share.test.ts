@@ -82,6 +82,14 @@ describe('share groups', () => {
     );
   }
 
+  test('a fetch that opens a session and acknowledges records is rejected, and the old session continues', async () => {
+    await join('a');
+    await fetch('a', 0);
+
+    expect(await fetch('a', 0, acknowledgeRequest('a', 0, 0n, 0n, accept))).toMatchObject({ errorCode: 'INVALID_REQUEST' });
+    expect(await fetch('a', 1)).toMatchObject({ errorCode: 'NONE' });
+  });
+
   describe('with share.retry.backoff.ms', () => {
     /** Releases offsets 0 and 1, and ends the session, as a worker does over HTTP. The leader then closes the partition. */
     beforeEach(async () => {

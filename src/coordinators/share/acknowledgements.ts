@@ -25,7 +25,7 @@ export interface AcknowledgedRange {
 
 /**
  * Checks the acknowledgements in a request. They must be in order, because otherwise a record could be accepted and then released.
- * @throws KafkaError INVALID_REQUEST
+ * @throws KafkaError INVALID_REQUEST; INVALID_RECORD_STATE if the group forbids a renewal
  */
 export function checkAcknowledgements(batches: readonly AcknowledgementBatch[], mayRenew: boolean): void {
   for (const [index, { firstOffset, lastOffset, acknowledgeTypes, releaseDelayMs = -1 }] of batches.entries()) {
@@ -36,7 +36,7 @@ export function checkAcknowledgements(batches: readonly AcknowledgementBatch[], 
     if (releaseDelayMs < -1 || releaseDelayMs > maxReleaseDelayMs)
       throw new KafkaError('INVALID_REQUEST', `the delay of a release is ${releaseDelayMs} ms, but must be 0 to ${maxReleaseDelayMs} ms`);
     if (!mayRenew && acknowledgeTypes.includes(acknowledgements.indexOf('renew')))
-      throw new KafkaError('INVALID_REQUEST', 'members of this group may not renew locks (share.renew.acknowledge.enable)');
+      throw new KafkaError('INVALID_RECORD_STATE', 'members of this group may not renew locks (share.renew.acknowledge.enable)');
     if (index > 0 && firstOffset <= batches[index - 1]!.lastOffset)
       throw new KafkaError('INVALID_REQUEST', 'the acknowledgements must be in order, and contain each offset once');
   }

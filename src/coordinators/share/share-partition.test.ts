@@ -40,6 +40,12 @@ describe('SharePartition', () => {
     expect(partition.nextOffset(config)).toBe(15n);
   });
 
+  test('neighboring batches are acquired as one range', () => {
+    const acquired = newPartition().acquire('a', 0n, [batch(0n, 0n), batch(1n, 9n)], limits, config, 0);
+
+    expect(acquired).toEqual([{ firstOffset: 0n, lastOffset: 9n, deliveryCount: 1 }]);
+  });
+
   test('a fetch reads up to the last record that it can lock', () => {
     const partition = newPartition();
     partition.acquire('a', 0n, [batch(0n, 9n)], limits, config, 0);
@@ -102,18 +108,40 @@ describe('SharePartition', () => {
     expect(() => partition.acknowledge('a', acknowledge(0n, 0n, accept), config, 30_000)).toThrow('has not locked all records');
   });
 
-  test('a record is archived after its last delivery, which contains no other record', () => {
+  test.each([
+    { deliveryCountLimit: 2, batchSize: 8, expected: [8, 8] },
+    { deliveryCountLimit: 5, batchSize: 8, expected: [8, 8, 8, 4, 1, 1, 1, 1, 4, 1, 1, 1, 1] },
+    { deliveryCountLimit: 5, batchSize: 1, expected: [8, 8, 8, 4, 1, 1, 1, 1, 4, 1, 1, 1, 1] },
+    { deliveryCountLimit: 6, batchSize: 8, expected: [8, 8, 8, 4, 2, 1, 1, 2, 1, 1, 4, 2, 1, 1, 2, 1, 1] },
+  ])('failing records in batches of $batchSize are archived after $deliveryCountLimit deliveries, which shrink as in Kafka', ({
+    deliveryCountLimit,
+    batchSize,
+    expected,
+  }) => {
     const partition = newPartition();
+    const limited = { ...config, deliveryCountLimit };
+    const batches = Array.from({ length: 8 / batchSize }, (_, index) =>
+      batch(BigInt(index * batchSize), BigInt((index + 1) * batchSize - 1)),
+    );
     const sizes: number[] = [];
-    while (partition.startOffset === 0n) {
-      const [acquired] = partition.acquire('a', 0n, [batch(0n, 7n)], limits, config, 0);
-      sizes.push(Number(acquired!.lastOffset - acquired!.firstOffset) + 1);
-      partition.acknowledge('a', acknowledge(acquired!.firstOffset, acquired!.lastOffset, release), config, 0);
+    while (partition.startOffset < 8n) {
+      const acquired = partition.acquire('a', partition.startOffset, batches, limits, limited, 0);
+      const [first, last] = [acquired[0]!.firstOffset, acquired.at(-1)!.lastOffset];
+      sizes.push(Number(last - first) + 1);
+      partition.acknowledge('a', acknowledge(first, last, release), limited, 0);
       store(partition);
     }
 
-    expect(sizes).toEqual([8, 8, 4, 1, 1]);
-    expect(partition.startOffset).toBe(1n);
+    expect(sizes).toEqual(expected);
+  });
+
+  test('a renewal fails with INVALID_RECORD_STATE if the group forbids it', () => {
+    const partition = newPartition();
+    partition.acquire('a', 0n, [batch(0n, 0n)], limits, config, 0);
+
+    expect(() => partition.acknowledge('a', acknowledge(0n, 0n, renew), { ...config, mayRenew: false }, 0)).toThrow(
+      expect.objectContaining({ errorName: 'INVALID_RECORD_STATE' }),
+    );
   });
 
   test('a record is archived if each of its consumers crashes (KAFKA-19972)', () => {

@@ -21,6 +21,8 @@ interface RecordRange extends DeliveryBatch {
   /** Monotonic time at which the lock of `acquired` records expires, or the wait of `available` records ends. 0 if there is neither. */
   readonly lockedUntil: number;
   readonly isRejected: boolean;
+  /** Number of records that were first delivered together with these. After a reload, the size of the stored batch. */
+  readonly firstDeliverySize: number;
   /** Whether the share coordinator has the state of the records, or is storing it. */
   readonly storage: 'stored' | 'storing' | 'changed';
 }
@@ -48,6 +50,7 @@ export class SharePartition {
       a.memberId === b.memberId &&
       a.lockedUntil === b.lockedUntil &&
       a.isRejected === b.isRejected &&
+      (a.firstDeliverySize === b.firstDeliverySize || isComplete(a.state)) &&
       a.storage === b.storage,
   );
   #startOffset: bigint;
@@ -69,7 +72,7 @@ export class SharePartition {
       if (batch.lastOffset < firstOffset) continue;
       this.#extendTo(firstOffset);
       const state = batch.state === 'acquired' ? 'available' : batch.state;
-      this.#ranges.append({ ...batch, ...unlocked, firstOffset, state, storage: 'stored' });
+      this.#ranges.append({ ...batch, ...unlocked, firstOffset, state, firstDeliverySize: countRecords([batch]), storage: 'stored' });
       this.#endOffset = batch.lastOffset + 1n;
     }
     this.#advanceStart();
@@ -168,6 +171,7 @@ export class SharePartition {
       if (!batch.isDeliverable) this.#archiveAvailable(firstOffset, lastOffset);
       else if (!this.#acquireBatch(memberId, { ...batch, firstOffset, lastOffset }, acquired, limits, config, now)) break;
     }
+    this.#setFirstDeliverySize(acquired.filter(({ deliveryCount }) => deliveryCount === 1));
     this.#advanceStart();
     return acquired;
   }
@@ -278,27 +282,38 @@ export class SharePartition {
     config: DeliveryConfig,
     now: number,
   ): boolean {
-    let count = acquired.reduce((sum, { firstOffset, lastOffset }) => sum + Number(lastOffset - firstOffset) + 1, 0);
+    let count = countRecords(acquired);
     for (const range of this.#ranges.overlapping(batch.firstOffset, batch.lastOffset)) {
       if (!isDeliverable(range)) continue;
       if (count >= maxRecords) return false;
-      const isLastDelivery = range.deliveryCount > 0 && range.deliveryCount >= config.deliveryCountLimit - 1;
-      // A record that fails repeatedly is delivered alone, so that it cannot make the others fail.
-      if (isLastDelivery && count > 0) return false;
+      const most = maxRecordsPerDelivery(range, config);
+      if (count >= most) return false;
+      // Records that have failed repeatedly are not mixed with others, so that they cannot make the others fail.
+      const failuresOfFirst = count === 0 ? range.deliveryCount : acquired[0]!.deliveryCount - 1;
+      if (failuresOfFirst !== range.deliveryCount && Math.max(failuresOfFirst, range.deliveryCount) >= fullDeliveries(config)) return false;
       const firstOffset = range.firstOffset < batch.firstOffset ? batch.firstOffset : range.firstOffset;
       const end = range.lastOffset > batch.lastOffset ? batch.lastOffset : range.lastOffset;
       const size = Number(end - firstOffset) + 1;
-      const most = isLastDelivery ? 1 : maxRecordsPerDelivery(range.deliveryCount, size, config);
-      const taken = Math.min(size, most, isStrict ? maxRecords - count : size);
+      const taken = Math.min(size, most - count, isStrict ? maxRecords - count : size);
       const lastOffset = firstOffset + BigInt(taken - 1);
       const deliveryCount = range.deliveryCount + 1;
       const lock = { state: 'acquired' as const, deliveryCount, memberId, lockedUntil: now + config.lockDurationMs };
       this.#ranges.update(firstOffset, lastOffset, (each) => ({ ...each, ...lock }));
-      acquired.push({ firstOffset, lastOffset, deliveryCount });
+      const previous = acquired.at(-1);
+      const continues = previous?.deliveryCount === deliveryCount && previous.lastOffset + 1n === firstOffset;
+      acquired.push({ firstOffset: continues ? acquired.pop()!.firstOffset : firstOffset, lastOffset, deliveryCount });
       count += taken;
-      if (isLastDelivery || most < size) return false;
+      if (count >= most) return false;
     }
     return count < maxRecords;
+  }
+
+  #setFirstDeliverySize(delivered: readonly AcquiredRecords[]): void {
+    if (delivered.length === 0) return;
+    const firstDeliverySize = countRecords(delivered);
+    this.#ranges.update(delivered[0]!.firstOffset, delivered.at(-1)!.lastOffset, (range) =>
+      range.state === 'acquired' && range.firstDeliverySize === 0 ? { ...range, firstDeliverySize } : range,
+    );
   }
 
   /** Whether the limit of locked records is reached. New records are then not delivered, but earlier records can be delivered again. */
@@ -310,7 +325,7 @@ export class SharePartition {
   #extendTo(offset: bigint): void {
     if (offset <= this.#endOffset) return;
     const range = { firstOffset: this.#endOffset, lastOffset: offset - 1n, state: 'available' as const, deliveryCount: 0 };
-    this.#ranges.append({ ...range, ...unlocked, storage: 'stored' });
+    this.#ranges.append({ ...range, ...unlocked, firstDeliverySize: 0, storage: 'stored' });
     this.#endOffset = offset;
   }
 
@@ -404,10 +419,19 @@ function endOfWait(deliveryCount: number, delayMs: number | undefined, { retryBa
 
 /**
  * Returns the maximum number of records to deliver together. One bad record can make the consumer fail the whole delivery. So records that
- * have failed repeatedly are delivered in smaller groups (KAFKA-17541).
- * @param deliveryCount number of earlier deliveries
+ * have failed repeatedly are delivered in smaller groups, and the last time alone (KAFKA-17541).
  */
-function maxRecordsPerDelivery(deliveryCount: number, size: number, { deliveryCountLimit }: DeliveryConfig): number {
-  const excess = deliveryCount - Math.floor(deliveryCountLimit / 2);
-  return excess < 0 ? size : Math.max(1, size >> (excess + 1));
+function maxRecordsPerDelivery({ deliveryCount, firstDeliverySize }: RecordRange, config: DeliveryConfig): number {
+  const halvings = deliveryCount + 1 - fullDeliveries(config);
+  if (halvings <= 0) return Number.POSITIVE_INFINITY;
+  return deliveryCount + 1 >= config.deliveryCountLimit ? 1 : Math.max(1, Math.floor(firstDeliverySize / 2 ** halvings));
+}
+
+/** Number of deliveries of a record before its groups get smaller. */
+function fullDeliveries({ deliveryCountLimit }: DeliveryConfig): number {
+  return Math.max(2, Math.ceil(deliveryCountLimit / 2));
+}
+
+function countRecords(ranges: readonly AcquiredRecords[]): number {
+  return ranges.reduce((sum, { firstOffset, lastOffset }) => sum + Number(lastOffset - firstOffset) + 1, 0);
 }
