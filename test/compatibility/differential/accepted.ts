@@ -48,6 +48,7 @@ export const requestDifferences: readonly AcceptedDifference[] = [
     alsoCauses: [
       /^share group heartbeat (that joins a new group|before a downgrade|after an upgrade): (assignment|memberEpoch)/,
       /^describe a share group (before a downgrade|after an upgrade): .*(assignment|Epoch)/,
+      /^wait for the partitions of a share group: memberEpoch/,
     ],
   },
   {
@@ -55,6 +56,13 @@ export const requestDifferences: readonly AcceptedDifference[] = [
     kafka: 'It contains all partitions that are ready.',
     because: 'Clients do not use the empty partitions.',
     where: [/^share fetch (that opens a session|before a downgrade|after an upgrade): responses\[0\] absent/],
+  },
+  {
+    here: 'Share groups skip transaction markers on the broker.',
+    kafka: 'Members acquire them, and acknowledge them as gaps. The commit callback of the Java client lists their offsets.',
+    because: 'Applications get the same records, and markers need no locks.',
+    where: [/^share fetch of a transaction marker: .*acquiredRecords\[0\]\.lastOffset "0" \/ "1"$/],
+    alsoCauses: [/^share fetch of a transaction marker: .*\.(acquiredRecords|records)/],
   },
   {
     here: 'The start offset of a new share group is stored with its first fetch.',
@@ -276,10 +284,13 @@ export const requestDifferences: readonly AcceptedDifference[] = [
     alsoCauses: [/\[first-use\]/],
   },
   {
-    here: 'The first request for a coordinator waits until the internal topic exists. Until then, group requests return COORDINATOR_NOT_AVAILABLE.',
-    kafka: 'COORDINATOR_NOT_AVAILABLE until the client repeats the request. Group requests return NOT_COORDINATOR.',
-    because: 'Clients without retries work, too.',
-    where: [/^find the first coordinator: .*"NONE" \/ "COORDINATOR_NOT_AVAILABLE"$/],
+    here: 'The first request for a coordinator waits until the internal topic exists. An earlier heartbeat gets COORDINATOR_NOT_AVAILABLE.',
+    kafka: 'COORDINATOR_NOT_AVAILABLE until the client repeats the request. The heartbeat gets NOT_COORDINATOR.',
+    because: 'Clients without retries work, too. After either error, members look for their coordinator.',
+    where: [
+      /^heartbeat before the first coordinator: errorCode "COORDINATOR_NOT_AVAILABLE" \/ "NOT_COORDINATOR"$/,
+      /^find the first coordinator: .*"NONE" \/ "COORDINATOR_NOT_AVAILABLE"$/,
+    ],
     alsoCauses: [/^find the first coordinator:/],
   },
   {

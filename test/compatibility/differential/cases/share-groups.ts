@@ -1,12 +1,14 @@
 import { deleteGroups } from '#protocol/apis/delete-groups.ts';
 import { deleteShareGroupOffsets } from '#protocol/apis/delete-share-group-offsets.ts';
 import { describeShareGroupOffsets } from '#protocol/apis/describe-share-group-offsets.ts';
+import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
 import { shareAcknowledge } from '#protocol/apis/share-acknowledge.ts';
 import { type ShareFetchRequestInput, shareFetch } from '#protocol/apis/share-fetch.ts';
 import { shareGroupDescribe } from '#protocol/apis/share-group-describe.ts';
 import { type ShareGroupHeartbeatRequestInput, shareGroupHeartbeat } from '#protocol/apis/share-group-heartbeat.ts';
-import { type ComparisonCase, send } from '../case.ts';
+import { type ComparisonCase, poll, send } from '../case.ts';
+import { topic as transactionTopic } from './transactions.ts';
 
 const member = { groupId: 'sharing', memberId: 'worker-1' };
 const [accept, release, renew, unknown] = [1, 2, 4, 9] as const;
@@ -40,6 +42,7 @@ const fetch = (
   shareSessionEpoch: number,
   request: Partial<ShareFetchRequestInput> = {},
   acknowledgements: Acknowledgements = [],
+  topic = 'records',
 ) =>
   send(`share fetch ${name}`, shareFetch, 2, (side) => ({
     ...member,
@@ -51,7 +54,7 @@ const fetch = (
     batchSize: 2,
     shareAcquireMode: 1,
     forgottenTopicsData: [],
-    topics: shareSessionEpoch === 0 || acknowledgements.length > 0 ? topicsOf(side.id('records'), acknowledgements) : [],
+    topics: shareSessionEpoch === 0 || acknowledgements.length > 0 ? topicsOf(side.id(topic), acknowledgements) : [],
     ...request,
   }));
 
@@ -62,6 +65,51 @@ const acknowledge = (name: string, shareSessionEpoch: number, acknowledgements: 
     isRenewAck: acknowledgements.some(([, , type]) => type === renew),
     topics: topicsOf(side.id('records'), acknowledgements, partition),
   }));
+
+const reader = { groupId: 'marker-readers' };
+
+/** A group that may not renew locks reads a committed record and its transaction marker. */
+const markerCases: readonly ComparisonCase[] = [
+  send('configure a share group', incrementalAlterConfigs, 1, {
+    resources: [
+      {
+        resourceType: 32,
+        resourceName: reader.groupId,
+        configs: [
+          { name: 'share.auto.offset.reset', configOperation: 0, value: 'earliest' },
+          { name: 'share.renew.acknowledge.enable', configOperation: 0, value: 'false' },
+        ],
+      },
+    ],
+    validateOnly: false,
+  }),
+  send(
+    'keep the id of the topic with markers',
+    metadata,
+    12,
+    { topics: [{ name: transactionTopic }], allowAutoTopicCreation: false },
+    ({ topics }, side) => {
+      side.ids.set(transactionTopic, topics[0]!.topicId);
+    },
+  ),
+  poll(
+    'wait for the partitions of a share group',
+    shareGroupHeartbeat,
+    1,
+    { ...member, ...reader, memberEpoch: 0, subscribedTopicNames: [transactionTopic] },
+    ({ assignment }) => assignment?.topicPartitions.length === 1,
+  ),
+  fetch('of a transaction marker', 0, { ...reader, maxWaitMs: 3_000 }, [], transactionTopic),
+  send('share acknowledge with a forbidden renewal', shareAcknowledge, 2, (side) => ({
+    ...member,
+    ...reader,
+    shareSessionEpoch: 1,
+    isRenewAck: true,
+    topics: topicsOf(side.id(transactionTopic), [[0, 0, renew]]),
+  })),
+  heartbeat('that leaves after the marker', { ...reader, memberEpoch: -1 }),
+  send('delete the share group that read the marker', deleteGroups, 2, { groupsNames: [reader.groupId] }),
+];
 
 /** Requests of a member of a share group, in the order in which it could send them. */
 export const shareGroupCases: readonly ComparisonCase[] = [
@@ -82,6 +130,7 @@ export const shareGroupCases: readonly ComparisonCase[] = [
   fetch('without a session', 5),
   fetch('without a group', 0, { groupId: '' }),
   fetch('without a member', 0, { memberId: '' }),
+  fetch('with acknowledgements in its first request', 0, {}, [[0, 0, accept]]),
   fetch('that opens a session', 0),
   fetch('with a wrong epoch', 7),
   fetch('that acknowledges records that the member has not locked', 1, {}, [[900, 900, accept]]),
@@ -103,6 +152,7 @@ export const shareGroupCases: readonly ComparisonCase[] = [
   send('describe the offsets of a share group', describeShareGroupOffsets, 1, { groups: [{ groupId: 'missing', topics: null }] }),
   send('delete offsets of a missing share group', deleteShareGroupOffsets, 0, { groupId: 'missing', topics: [{ topicName: 'records' }] }),
   send('delete a share group', deleteGroups, 2, { groupsNames: ['sharing'] }),
+  ...markerCases,
   send('describe the share group offset of a partition that does not exist', describeShareGroupOffsets, 1, {
     groups: [{ groupId: 'missing', topics: [{ topicName: 'records', partitions: [77] }] }],
   }),

@@ -5,12 +5,13 @@ import { deleteRecords } from '#protocol/apis/delete-records.ts';
 import { describeTransactions } from '#protocol/apis/describe-transactions.ts';
 import { endTxn } from '#protocol/apis/end-txn.ts';
 import { findCoordinator } from '#protocol/apis/find-coordinator.ts';
+import { heartbeat } from '#protocol/apis/heartbeat.ts';
 import { initProducerId } from '#protocol/apis/init-producer-id.ts';
 import { produce } from '#protocol/apis/produce.ts';
 import { type ComparisonCase, poll, send } from '../case.ts';
 import type { Side } from '../side.ts';
 
-const topic = 'payments';
+export const topic = 'payments';
 /** Transactions of these producers time out after this time. */
 const shortTimeoutMs = 300;
 
@@ -165,9 +166,25 @@ function casesOf(hasVersion2: boolean): ComparisonCase[] {
 
 export const transactionCases: readonly ComparisonCase[] = [
   send('create a topic for transactions', createTopics, 7, {
-    topics: [{ name: topic, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }],
+    // Keep the records in one segment despite their old timestamps, because a share group reads them later.
+    topics: [
+      {
+        name: topic,
+        numPartitions: 1,
+        replicationFactor: 1,
+        assignments: [],
+        configs: [
+          { name: 'retention.ms', value: '-1' },
+          { name: 'segment.ms', value: String(Number.MAX_SAFE_INTEGER) },
+        ],
+      },
+    ],
     timeoutMs: 10_000,
   }),
+  {
+    ...send('heartbeat before the first coordinator', heartbeat, 4, { groupId: 'early', generationId: 1, memberId: 'a' }),
+    isSentOnce: true,
+  },
   { ...send('find the first coordinator', findCoordinator, 4, { keyType: 1, coordinatorKeys: ['plain-v2'] }), isSentOnce: true },
   poll('find the transaction coordinator', findCoordinator, 4, { keyType: 1, coordinatorKeys: ['plain-v2'] }, ({ coordinators }) =>
     coordinators.every(({ errorCode }) => errorCode === 'NONE'),
