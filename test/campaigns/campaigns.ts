@@ -28,6 +28,10 @@ export const campaigns: NamedPrograms = {
   },
   jobs: { summary: 'pass failing jobs through work() while brokers are killed', command: ['test/campaigns/jobs/main.ts'] },
   lag: { summary: 'stage each cause of lag with each client, and check what the brokers say', command: ['test/campaigns/lag/main.ts'] },
+  ordinary: {
+    summary: 'run six clients with default settings, and check that no limit of the brokers stops them',
+    command: ['test/campaigns/ordinary/main.ts'],
+  },
   queues: { summary: 'work through a queue with a share group while brokers are killed', command: ['test/campaigns/queues/main.ts'] },
   retention: {
     summary: 'read the oldest records while retention deletes them and a disk is replaced',

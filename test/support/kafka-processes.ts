@@ -30,6 +30,8 @@ export interface KafkaProcessOptions {
   readonly startMs?: number;
   /** Additional lines for each broker's server.properties. */
   readonly properties?: Readonly<Record<string, string | number>>;
+  /** Additional arguments for `kafka-storage format`. */
+  readonly formatArgs?: readonly string[];
   /**
    * Returns the IP address at which broker `from` reaches broker `to`. With different loopback addresses, a test can put a separate proxy
    * between each pair of brokers. Each broker gets these addresses from its own hosts file.
@@ -128,7 +130,7 @@ export class KafkaProcesses {
       const lines = Object.entries(this.#properties(id)).map(([name, value]) => `${name}=${value}\n`);
       writeFileSync(this.#file(id), lines.join(''));
       const format = ['-cp', classpath, 'kafka.tools.StorageTool', 'format', '-t', clusterId, '-c', this.#file(id)];
-      await runSuccessfully('java', format, { timeoutMs: this.#options.startMs ?? 60_000 });
+      await runSuccessfully('java', [...format, ...(this.#options.formatArgs ?? [])], { timeoutMs: this.#options.startMs ?? 60_000 });
       const hosts = this.#nodes.map((other) => `${this.#address(id, other.id)} ${hostOf(other.id)}\n`);
       writeFileSync(this.#hosts(id), `127.0.0.1 localhost\n${hosts.join('')}`);
     }

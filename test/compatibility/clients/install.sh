@@ -49,14 +49,14 @@ install_java_and_python_clients() {
       { python3 -m venv .cache/python && .cache/python/bin/pip install -q --disable-pip-version-check --only-binary :all: -r python/requirements.txt; } > .cache/python.log 2>&1 &&
         cp python/requirements.txt .cache/python/.installed
     fi
-    [ -f .cache/python/.installed ] || missing "aiokafka, confluent-kafka and DuckDB: need python3 with venv (see .cache/python.log)"
+    [ -f .cache/python/.installed ] || missing "aiokafka, confluent-kafka, kafka-python and DuckDB: need python3 with venv (see .cache/python.log)"
   fi
 }
 
 install_go_clients() {
-  command -v go > /dev/null || { missing "franz-go and sarama: need go 1.26 or later"; return; }
+  command -v go > /dev/null || { missing "franz-go, kafka-go and sarama: need go 1.26 or later"; return; }
   mkdir -p .cache/go
-  (cd go && go mod download && go build -o ../.cache/go/ ./...) > .cache/go.log 2>&1 || missing "franz-go and sarama: see .cache/go.log"
+  (cd go && go mod download && go build -o ../.cache/go/ ./...) > .cache/go.log 2>&1 || missing "franz-go, kafka-go and sarama: see .cache/go.log"
 }
 
 install_debian_programs_and_jars() {
