@@ -288,6 +288,7 @@ export class Broker {
       activity: { report: (name, query) => activity.reports.report(name, query) },
       groupHistories,
       hasBrokerSession: () => status.hasBrokerSession,
+      firstOffsetOf: options.firstOffsetOf,
       allocateProducerIds: () => allocateProducerIdBlock(channel, { brokerId: nodeId, brokerEpoch: membership.brokerEpoch }),
       dispatcher: () => this.#dispatcher,
       client: () => this.cluster,

@@ -1,4 +1,5 @@
 /** Everything that a feature of the broker can use, and the part of it that the handlers of each feature get. */
+
 import type { Cluster } from '#client';
 import type { StateMemory, TransactionService } from '#coordinators';
 import type { ControllerService, EffectiveConfigs, MetadataLoader } from '#metadata';
@@ -16,6 +17,7 @@ import type { ClientMetrics } from './client-metrics/client-metrics.ts';
 import type { Coordinators } from './coordination/coordinators.ts';
 import type { FetchPositions } from './fetch/fetch-positions.ts';
 import type { FetchSessions } from './fetch/fetch-sessions.ts';
+import type { FetchWaits } from './fetch/fetch-waits.ts';
 import type { GoalService } from './goals/goal-runner.ts';
 import type { GroupService, GroupServiceOptions } from './groups/group-service.ts';
 import type { AdvertisedCluster } from './membership/advertised-controller.ts';
@@ -68,6 +70,8 @@ export interface BrokerServices extends AdvertisedCluster, Pick<GroupServiceOpti
   readonly dispatcher: () => Dispatcher;
   /** Sends requests with the rights of this broker. */
   readonly client: () => Cluster;
+  /** See `BrokerOptions.firstOffsetOf`. */
+  readonly firstOffsetOf?: ((topicId: string, partition: number) => bigint) | undefined;
   /** Replaces the memory limit of all groups and transactions in tests. */
   readonly stateMemory?: StateMemory;
   /** Replaces the schemas of the registry in tests. */
@@ -91,6 +95,7 @@ interface AllServices extends BrokerServices {
   readonly topicCreator: TopicCreator;
   readonly fetchSessions: FetchSessions;
   readonly fetchPositions: FetchPositions;
+  readonly fetchWaits: FetchWaits;
   readonly clientMetrics: ClientMetrics;
 }
 
@@ -99,12 +104,22 @@ export type Uses<Name extends keyof AllServices> = Pick<AllServices, Name | 'nod
 
 export type AdminDependencies = Uses<'controller' | 'partitions' | 'localLogs' | 'logDirectory' | 'quotas' | 'deadBrokerDetector'>;
 export type FetchDependencies = AdvertisedBrokers &
-  Uses<'raft' | 'partitions' | 'fetchSessions' | 'fetchPositions' | 'replicationThrottle' | 'quotas' | 'responses'>;
+  Uses<
+    | 'raft'
+    | 'partitions'
+    | 'fetchSessions'
+    | 'fetchPositions'
+    | 'fetchWaits'
+    | 'firstOffsetOf'
+    | 'replicationThrottle'
+    | 'quotas'
+    | 'responses'
+  >;
 export type GroupDependencies = Uses<'audit' | 'groups' | 'share' | 'topicCreator'>;
 export type LoginDependencies = Uses<'audit' | 'clientLogins' | 'certificates'>;
 export type MembershipDependencies = AdvertisedCluster & Uses<'raft' | 'roles' | 'identityCheck' | 'brokerAuthenticator'>;
 export type ShareDependencies = AdvertisedBrokers &
-  Uses<'random' | 'partitions' | 'groups' | 'share' | 'topicCreator' | 'responses' | 'hasBrokerSession'>;
+  Uses<'random' | 'partitions' | 'groups' | 'share' | 'topicCreator' | 'responses' | 'fetchWaits' | 'hasBrokerSession'>;
 export type TopicDependencies = AdvertisedCluster & Uses<'partitions' | 'deadBrokerDetector' | 'topicCreator'>;
 export type TransactionDependencies = Uses<
   'audit' | 'partitions' | 'coordinators' | 'groups' | 'transactions' | 'transactionVerifier' | 'producerIds' | 'topicCreator'

@@ -2,18 +2,23 @@ import type { BrokerServices } from '../services.ts';
 import { handleFetch } from './fetch.ts';
 import { FetchPositions } from './fetch-positions.ts';
 import { FetchSessions } from './fetch-sessions.ts';
+import { FetchWaits } from './fetch-waits.ts';
 import { handleListOffsets } from './list-offsets.ts';
 import { handleOffsetForLeaderEpoch } from './offset-for-leader-epoch.ts';
 
 /** Handlers that read records and offsets. */
 export const fetchHandlers = [handleFetch, handleListOffsets, handleOffsetForLeaderEpoch];
 
-export function createFetch({ clock, random, settings }: BrokerServices) {
+export function createFetch({ clock, configs, random, settings }: BrokerServices) {
   const fetchSessions = new FetchSessions({
     random: random.fork('fetch-sessions'),
     now: () => clock.monotonic(),
     slots: settings.fetchSessionSlots,
     maxPartitions: settings.memory.sessionPartitions,
   });
-  return { fetchSessions, fetchPositions: new FetchPositions(clock) };
+  return {
+    fetchSessions,
+    fetchPositions: new FetchPositions(clock),
+    fetchWaits: new FetchWaits(clock, configs.staticBroker('test.timing.enable')),
+  };
 }

@@ -71,7 +71,7 @@ export async function fetchUntilDue(
   const { clock, hasBrokerSession, responses, share, configs, image } = dependencies;
   const { caller } = context;
   const startedAt = clock.monotonic();
-  let deadline = startedAt + request.maxWaitMs;
+  let deadline = startedAt + dependencies.fetchWaits.waitMsOf(request, caller);
   const awaitBucket = () => {
     deadline = startedAt + configs.broker(image(), 'remote.fetch.max.wait.ms');
   };
@@ -103,6 +103,7 @@ export async function fetchUntilDue(
           if (fetched === 'downloading') awaitBucket();
           if (fetched === 'downloading' || fetched.acquired.length === 0) continue;
           Object.assign(resultOf(target), fetched, { error: undefined });
+          dependencies.fetchWaits.noteRecords(caller);
           isDue = true;
           limits.maxBytes -= fetched.records.length;
           for (const { firstOffset, lastOffset } of fetched.acquired) limits.maxRecords -= Number(lastOffset - firstOffset) + 1;

@@ -12,6 +12,8 @@ import { checkClusterDirectory, defaultDataDirectory, hasBrokerData, idsWithData
 
 /** The flags of `up` as parsed by commander. */
 export interface UpFlags extends SharedBrokerFlags {
+  /** True for `up -- COMMAND`. */
+  isForTests?: boolean;
   count: string;
   port: string;
   json?: boolean;
@@ -56,6 +58,8 @@ export function planCluster(flags: UpFlags, disk: Disk, environment: Environment
   parseLogLevel(flags.logLevel);
   const { settings } = readSettings(disk, { file: flags.properties, flags: flags.config ?? [], environment });
 
+  if (flags.isForTests && !settings.has('test.timing.enable'))
+    flags = { ...flags, config: [...(flags.config ?? []), 'test.timing.enable=true'] };
   const dataDirectory = flags.memory ? undefined : (flags.data ?? defaultDataDirectory);
   if (dataDirectory !== undefined) checkClusterDirectory(disk, dataDirectory);
   const advertisedHost = flags.advertise === undefined ? undefined : parseAdvertisedHost(flags.advertise);

@@ -31,7 +31,7 @@ async function runWithCluster(words: readonly string[], flags: UpFlags, hasPort:
   const temporary =
     flags.memory || flags.data !== undefined ? undefined : `${tmpdir().replaceAll('\\', '/')}/kafka-lite-${platform.random.uuid()}`;
   const plan = await prepareCluster(
-    { ...flags, ...(hasPort ? {} : { port: '0' }), ...(temporary === undefined ? {} : { data: temporary }) },
+    { ...flags, isForTests: true, ...(hasPort ? {} : { port: '0' }), ...(temporary === undefined ? {} : { data: temporary }) },
     platform,
   );
 

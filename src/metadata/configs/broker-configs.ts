@@ -508,6 +508,12 @@ const requestConfigs = [
     'Memory for requests and responses of all clients together. While it is used up, large requests wait. Default (-1): (memory.max.bytes - 128 MiB) / 4, from 16 to 256 MiB.',
     { substitution: positiveIn(8_388_608) },
   ),
+  defineConfig(
+    'test.timing.enable',
+    'boolean',
+    false,
+    'Whether the broker shortens the waits that slow tests down. An empty fetch ends after 10 to 500 ms, unless it asks for more than one byte. By default, members of consumer, share and streams groups then send heartbeats every 200 ms, and a new streams group does not wait for more members. Test clusters set it to true.',
+  ),
   defineConfig('fetch.max.bytes', 'int', 57_671_680, 'Maximum bytes of records in a fetch response.', { rule: atLeast(1024) }),
   defineConfig('max.incremental.fetch.session.cache.slots', 'int', 1000, 'Maximum number of fetch sessions.', { rule: atLeast(0) }),
   defineConfig(

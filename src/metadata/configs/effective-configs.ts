@@ -19,6 +19,14 @@ const replicationFactorConfigs = [
   'share.coordinator.state.topic.replication.factor',
 ] as const;
 
+/** The defaults with `test.timing.enable`. Members of these groups learn of a new assignment with their next heartbeat. */
+const testTimingDefaults: ReadonlyMap<string, string> = new Map<keyof BrokerValues, string>([
+  ['group.consumer.heartbeat.interval.ms', '200'],
+  ['group.share.heartbeat.interval.ms', '200'],
+  ['group.streams.heartbeat.interval.ms', '200'],
+  ['group.streams.initial.rebalance.delay.ms', '0'],
+]);
+
 /** In a cluster, the replication factors always have a value. */
 type EffectiveBrokerValues = BrokerValues & Record<(typeof replicationFactorConfigs)[number], number>;
 
@@ -348,7 +356,8 @@ export class EffectiveConfigs {
     add(image.configs.of('broker', brokerId).get(name), 'dynamic-broker');
     add(image.configs.of('broker', '').get(name), 'dynamic-default-broker');
     if (brokerId === String(this.nodeId)) add(this.#properties.get(name), 'static');
-    add(computedBrokerDefault(image, name) ?? brokerConfigs.get(name)?.default, 'default');
+    const forTests = testTimingDefaults.has(name) && this.staticBroker('test.timing.enable') ? testTimingDefaults.get(name) : undefined;
+    add(forTests ?? computedBrokerDefault(image, name) ?? brokerConfigs.get(name)?.default, 'default');
     return places;
   }
 }

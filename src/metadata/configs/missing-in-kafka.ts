@@ -44,6 +44,7 @@ const ownConfigs: ReadonlySet<string> = new Set([
   'security.allow.plaintext',
   'share.retry.backoff.max.ms',
   'share.retry.backoff.ms',
+  'test.timing.enable',
 ]);
 
 /**
