@@ -55,7 +55,7 @@ export { type DecodeOptions, decodeBatches, maxDecompressedBytes, type ReadBatch
 export { GroupConsumer } from './consumer/group-consumer.ts';
 export { resolvePosition } from './consumer/resolve-position.ts';
 export { resolveRanges } from './consumer/resolve-ranges.ts';
-export { coordinatorOf } from './coordinator.ts';
+export { coordinatorOf, sendToCoordinator } from './coordinator.ts';
 export { countOffsets, type LetterRange, type ResendResult, resendDeadLetters } from './dead-letters/resend.ts';
 export type { Diagnosis } from './diagnosis/diagnose-groups.ts';
 export { diagnoseGroup, diagnoseListedGroups } from './diagnosis/diagnosed-groups.ts';
@@ -64,9 +64,9 @@ export { findCauses } from './diagnosis/rules.ts';
 export { exactJson } from './exact-json.ts';
 export { inspectTransaction } from './groups/blocked-groups.ts';
 export { deleteGroup } from './groups/delete-group.ts';
-export { type DescribedGroup, describeGroup } from './groups/describe-groups.ts';
+export { type DescribedGroup, describeGroup, describeGroupsOf, type GroupMember } from './groups/describe-groups.ts';
 export { type Lag, lagOf, UnreadRecordCache } from './groups/lag.ts';
-export { countGroupMembers, listAllGroups, listGroupStates } from './groups/list-groups.ts';
+export { countGroupMembers, listAllGroups, listGroupStates, listReachableGroups } from './groups/list-groups.ts';
 export { stripLeadingSlash } from './groups/non-empty-group.ts';
 export { committedOffsets, deleteOffsets, type OffsetToCommit } from './groups/offsets.ts';
 export {

@@ -11,13 +11,13 @@ import { waitUntil } from './wait-until.ts';
 export async function applySetUp(
   cluster: DirectCluster,
   description: Partial<Description>,
-  warn: (message: string) => void = () => {},
+  { warn = () => {}, emptied }: { warn?: (message: string) => void; emptied?: ReadonlySet<string> } = {},
 ): Promise<void> {
   await untilSameMetadata(cluster);
-  const credentials = () => cluster.anyReachableBroker().cluster!.metadata.scramCredentials;
+  const credentials = () => cluster.image.scramCredentials;
   const registry = () => cluster.anyReachableBroker().broker!.schemas.registryOfRecords();
   try {
-    await applyDescription(cluster, mergeDescriptions(description), { random: new SystemRandom(), credentials, registry, warn });
+    await applyDescription(cluster, mergeDescriptions(description), { random: new SystemRandom(), credentials, registry, warn, emptied });
   } catch (error) {
     throw toOptionError(error);
   }

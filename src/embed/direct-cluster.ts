@@ -1,4 +1,5 @@
 import { CachingCluster, type Recipient } from '#client';
+import type { MetadataImage } from '#metadata';
 import { type Clock, NetworkError } from '#platform';
 import { type Api, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
 import type { EmbeddedBroker } from './embedded-broker.ts';
@@ -30,6 +31,11 @@ export class DirectCluster extends CachingCluster {
   /** All running brokers that are reachable. */
   get reachableBrokers(): EmbeddedBroker[] {
     return this.#brokers.filter((broker) => broker.cluster !== undefined && broker.isReachable);
+  }
+
+  /** The metadata of a reachable broker. @throws NetworkError ECONNREFUSED */
+  get image(): MetadataImage {
+    return this.anyReachableBroker().cluster!.metadata;
   }
 
   isReachable(id: number): boolean {

@@ -3,6 +3,7 @@ import { type Clock, sleep } from '#platform';
 import { KafkaError } from '#protocol';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
 import type { ClientConnection } from '#transport';
+import type { ClientActivity } from './client-activity.ts';
 import { createErrorResponse, topicsInRequest } from './error-response.ts';
 import { ActiveFault, type Fault, type Injection } from './fault.ts';
 import { type RecordedRequest, type RequestFilter, RequestRecorder } from './recorded-requests.ts';
@@ -12,14 +13,21 @@ export class FaultInjector {
   readonly #clock: Clock;
   readonly #isBroker: (clientId: string | null) => boolean;
   readonly #nameOf: (topicId: string) => string | undefined;
+  readonly #clients: ClientActivity;
   #injections: ActiveFault[] = [];
   readonly #recorded = new RequestRecorder();
   /** The last delayed request of each connection. Later requests on the same connection wait for it, so that their order is preserved. */
   readonly #delayed = new WeakMap<ClientConnection, Promise<unknown>>();
 
   /** @param options.isBroker returns true for the client id of a broker; options.nameOf returns the name of the topic with this id */
-  constructor(options: { clock: Clock; isBroker(clientId: string | null): boolean; nameOf(topicId: string): string | undefined }) {
+  constructor(options: {
+    clock: Clock;
+    clients: ClientActivity;
+    isBroker(clientId: string | null): boolean;
+    nameOf(topicId: string): string | undefined;
+  }) {
     this.#clock = options.clock;
+    this.#clients = options.clients;
     this.#isBroker = options.isBroker;
     this.#nameOf = options.nameOf;
   }
@@ -43,7 +51,9 @@ export class FaultInjector {
     this.#recorded.clear();
   }
 
+  /** Called for each start of a broker. */
   createInterceptor(broker: number): Interceptor {
+    this.#clients.noteStart(broker);
     return (received) => this.#intercept(broker, received);
   }
 
@@ -51,6 +61,12 @@ export class FaultInjector {
     const isFromBroker = this.#isBroker(received.clientId);
     if (isFromBroker && this.#injections.length === 0) return received.serve();
     const topics = isFromBroker && received.api.name === 'Fetch' ? [] : topicsInRequest(received.request, this.#nameOf);
+    const outcome = this.#serve(broker, received, topics, isFromBroker);
+    if (!isFromBroker) this.#clients.observe(broker, received, topics, outcome);
+    return outcome;
+  }
+
+  #serve(broker: number, received: InterceptedRequest, topics: readonly string[], isFromBroker: boolean): Outcome {
     const isInSession = isIncrementalFetch(received);
     const activeFaults = this.#injections.filter((fault) => fault.matches(broker, received, topics, { isFromBroker, isInSession }));
     const earlierRequest = this.#delayed.get(received.connection);

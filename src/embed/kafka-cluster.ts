@@ -4,8 +4,7 @@ import { applySetUp, untilSameMetadata } from './apply-set-up.ts';
 import { checkMethods } from './arguments/check-methods.ts';
 import { clusterMethods } from './arguments/methods.ts';
 import { BrokerHandle } from './broker-handle.ts';
-import type { DirectCluster } from './direct-cluster.ts';
-import type { EmbeddedBroker } from './embedded-broker.ts';
+import { hasShapeOf, restoreConfigs } from './emptied-topics.ts';
 import { untilAllMarkersWritten } from './ending-transactions.ts';
 import type { Fault, Injection } from './fault.ts';
 import type { FaultInjector } from './faults.ts';
@@ -16,19 +15,19 @@ import { type RecordsOptions, readRecords } from './read-records.ts';
 import { extendDescription, readOptions } from './read-set-up.ts';
 import type { ProduceRecord, ReadRecord } from './record.ts';
 import type { RecordedRequest, RequestFilter } from './recorded-requests.ts';
-import { resetState, restoreBrokers, untilUnfenced } from './reset.ts';
+import { reportState } from './report.ts';
+import { type ResetParts, resetState, restoreBrokers, untilUnfenced } from './reset.ts';
 import { schemaAccessOf } from './schemas.ts';
 import { type ClientMechanism, type ClientSettings, createClientSettings } from './security/client-settings.ts';
 import type { ClusterSecurity } from './security/cluster-security.ts';
 import { removeOtherAcls } from './security/restore-access.ts';
 import { type DataDirectory, type SnapshotManifest, writeSnapshot } from './snapshot.ts';
-import { createTopics, deleteTopics } from './topics.ts';
+import { createTopics, deleteTopics, replaceTopics } from './topics.ts';
 import { WaitFor } from './wait-for.ts';
+import { forgetPendingWaits } from './wait-until.ts';
 
 /** The brokers, clock, faults and data of a cluster, created by {@link startCluster}. */
-export interface ClusterParts {
-  readonly brokers: readonly EmbeddedBroker[];
-  readonly direct: DirectCluster;
+export interface ClusterParts extends ResetParts {
   readonly clock: ClusterClock;
   readonly faults: FaultInjector;
   readonly description: Description;
@@ -67,7 +66,7 @@ export class KafkaCluster implements AsyncDisposable {
   constructor(parts: ClusterParts) {
     this.#parts = parts;
     this.#schemas = parts.description.schemas;
-    this.waitFor = new WaitFor(parts.direct);
+    this.waitFor = new WaitFor(parts.direct, parts.clients);
     this.#producer = new RecordProducer(parts.direct, schemaAccessOf(parts.direct));
     const hooks = {
       onNetworkChange: () => {
@@ -157,10 +156,24 @@ export class KafkaCluster implements AsyncDisposable {
   /** Creates topics. Resolves when clients can use them on all brokers. @throws OptionError, KafkaError */
   async createTopics(topics: Topics): Promise<void> {
     const described = readOptions({ topics }, { subjects: this.#schemas.map(({ name }) => name) }).topics;
-    await createTopics(this.#parts.direct, described);
+    const { direct, emptied } = this.#parts;
+    // A topic that has only survived the reset because a client uses it counts as missing.
+    const leftOver = described.filter(({ name }) => emptied.undeclared.delete(name) && direct.image.topics.byName(name) !== undefined);
+    const reused = leftOver.filter((topic) => hasShapeOf(direct.image.topics.byName(topic.name)!, topic));
+    const replaced = leftOver.filter((topic) => !reused.includes(topic));
+    await Promise.all(reused.map((topic) => restoreConfigs(direct, topic)));
+    await replaceTopics(
+      direct,
+      replaced.map(({ name }) => name),
+      replaced,
+    );
+    await createTopics(
+      direct,
+      described.filter((topic) => !leftOver.includes(topic)),
+    );
     const seeded = described.filter(({ records }) => records.length > 0);
     const schemas = this.#schemas.filter((subject) => seeded.some(({ name }) => [`${name}-key`, `${name}-value`].includes(subject.name)));
-    if (seeded.length > 0) await applySetUp(this.#parts.direct, { topics: seeded, schemas });
+    if (seeded.length > 0) await applySetUp(direct, { topics: seeded, schemas }, { emptied: new Set(reused.map(({ name }) => name)) });
   }
 
   /** Deletes topics. Ignores topics that do not exist. @throws KafkaError */
@@ -182,7 +195,7 @@ export class KafkaCluster implements AsyncDisposable {
   /**
    * Reads records, so that a test needs no Kafka consumer. Does not join a group. With `n` or `until` it waits for records, otherwise it
    * returns the existing records.
-   * @throws TimeoutError that lists the records found; KafkaError if the topic does not exist
+   * @throws TimeoutError that lists the records found; KafkaError if the topic does not exist, and there is nothing to wait for
    */
   records(topic: string, options: RecordsOptions = {}): Promise<ReadRecord[]> {
     return readRecords(this.#parts.direct, topic, options);
@@ -226,6 +239,8 @@ export class KafkaCluster implements AsyncDisposable {
    * Resets the cluster between two tests. Restarts stopped brokers, removes injected faults and the stored requests of clients, and sets
    * the clock to the host's time. Deletes groups, aborts open transactions and removes dynamic configs and client quotas. Restores the users
    * and ACLs of the options. Only the topics and schemas of the options remain, with only their seed records and with the same schema ids.
+   *
+   * Running applications keep working. Their groups and members stay. Their topics are emptied, and keep their ids and their offsets.
    * @param options.topics more topics, until the next reset. They replace initial topics with the same names
    * @param options.schemas more schemas, until the next reset. They replace initial subjects with the same names
    */
@@ -234,10 +249,22 @@ export class KafkaCluster implements AsyncDisposable {
     const description = await extendDescription(this.#parts.description, options, brokers.length);
     this.#schemas = description.schemas;
     faults.clear();
+    forgetPendingWaits(clock);
+    const wasAhead = clock.wallClockOffsetMs !== 0;
     clock.wallClockOffsetMs = 0;
     for (const broker of brokers) broker.isolate('none');
     await restoreBrokers(direct, brokers);
-    await resetState(direct, brokers, description);
+    await resetState(this.#parts, description);
+    // Remove the emptied segments, because their timestamps from the future would delay the retention of new records.
+    if (wasAhead) await Promise.all(brokers.map(({ broker }) => broker?.runMaintenance()));
+  }
+
+  /**
+   * Explains a failed test in a few lines: unfinished waits, records per topic, groups with their members and positions, and the errors that
+   * clients got since the last reset. `useCluster` adds it to each failure.
+   */
+  report(): Promise<string> {
+    return reportState(this.#parts.direct, this.#parts.brokers, this.#parts.clients);
   }
 
   /**

@@ -27,7 +27,7 @@ export async function moveLeader(
     : [broker, ...current.replicas.filter((replica) => replica !== current.leader)];
   if (String(replicas) !== String(current.replicas)) await reassignReplicas(cluster, topic, partition, replicas);
   await waitUntil(cluster.clock, `replicas ${replicas} of ${topic}-${partition}`, () => {
-    const partitionImage = cluster.anyReachableBroker().cluster!.metadata.topics.byName(topic)?.partitions[partition];
+    const partitionImage = cluster.image.topics.byName(topic)?.partitions[partition];
     const isDone =
       partitionImage !== undefined && String(partitionImage.replicas) === String(replicas) && partitionImage.isr.includes(broker);
     return isDone ? { found: true } : `replicas ${partitionImage?.replicas}, in sync ${partitionImage?.isr}`;

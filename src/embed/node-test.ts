@@ -1,23 +1,24 @@
 /** Clusters for the test runner of Node. */
 import './check-node.ts';
-import { after, before, beforeEach } from 'node:test';
+import { after, before, beforeEach, type TestContext } from 'node:test';
 import type { KafkaCluster } from './kafka-cluster.ts';
-import { type UseClusterOptions, useClusterWith } from './use-cluster.ts';
+import { type TestHooks, type UseClusterOptions, useClusterWith } from './use-cluster.ts';
 
 /** Starts one cluster for a test file before the first test, resets it between tests, and closes it after the last. */
 export function useCluster(options: UseClusterOptions = {}): KafkaCluster {
-  return useClusterWith({ beforeAll: before, beforeEach: beforeEachOuterTest, afterAll: after }, options);
+  return useClusterWith({ beforeAll: before, beforeEach: beforeEachTest, afterAll: after }, options);
 }
 
-/** Like `beforeEach`, which node:test also calls for subtests. A subtest belongs to the test that started it, and needs its records. */
-function beforeEachOuterTest(action: () => Promise<void>): void {
-  /** The signal of the last outer test, which is aborted when that test ends. `afterEach` misses tests that skip themselves. */
-  let outerTest: AbortSignal | undefined;
-  beforeEach(async ({ signal }) => {
-    if (outerTest?.aborted === false) return;
-    outerTest = signal;
-    await action();
+const beforeEachTest: TestHooks['beforeEach'] = (action) =>
+  beforeEach((context) => {
+    const test = context as TestContext & { readonly error?: unknown };
+    return action({
+      isRunning: () => !test.signal.aborted,
+      explainFailure: (report) =>
+        test.after(async () => {
+          if (test.error) test.diagnostic(await report());
+        }),
+    });
   });
-}
 
 export * from './index.ts';

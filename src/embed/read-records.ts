@@ -45,6 +45,9 @@ const partitionBytes = 1024 * 1024;
  */
 export async function readRecords(cluster: DirectCluster, topic: string, options: RecordsOptions): Promise<ReadRecord[]> {
   const { n, until, isolation = 'read_committed', from = 'start' } = options;
+  // The application may be about to create the topic with its first record.
+  const exists = () => (cluster.image.topics.byName(topic) ? { found: true } : `topic ${topic} does not exist`);
+  if (n !== undefined || until !== undefined) await waitUntil(cluster.clock, `the records of topic ${topic}`, exists, options);
   const known = (await readMetadata(cluster, [topic])).topics.get(topic);
   if (known === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic} does not exist`);
   const partitions = partitionsToRead(known, options.partition);

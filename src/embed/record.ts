@@ -36,7 +36,7 @@ export type ProduceRecord =
       readonly timestamp?: number | Date;
     };
 
-/** Creates a ReadRecord. Its byte fields are not enumerable, so that test failures print only text. */
+/** Creates a ReadRecord. Its byte fields are not enumerable, so that test failures print only text. In JSON, its offset is a string. */
 export function readRecord(topic: string, partition: number, record: LogRecord, decoded?: DecodedRecord): ReadRecord {
   const { key, value, headers } = record;
   const read = {
@@ -52,6 +52,7 @@ export function readRecord(topic: string, partition: number, record: LogRecord, 
     keyBytes: { value: key },
     valueBytes: { value },
     headerList: { value: headers },
+    toJSON: { value: () => ({ ...read, offset: String(read.offset) }) },
   }) as ReadRecord;
 }
 

@@ -1,14 +1,17 @@
 import { alterGoals, alterSettings } from '#client';
 import type { Description } from '#init';
-import { configOperationCodes, configResourceCodes, isManagedByRegistry, managedByRegistry, readGoals } from '#metadata';
+import { configOperationCodes, configResourceCodes, isInternalTopic, isManagedByRegistry, managedByRegistry, readGoals } from '#metadata';
 import { findCoordinator } from '#protocol/apis/find-coordinator.ts';
 import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
 import { listGroups } from '#protocol/apis/list-groups.ts';
 import { listTransactions } from '#protocol/apis/list-transactions.ts';
 import { applySetUp, untilSameMetadata } from './apply-set-up.ts';
+import type { ClientActivity } from './client-activity.ts';
 import type { DirectCluster } from './direct-cluster.ts';
 import type { EmbeddedBroker } from './embedded-broker.ts';
+import { type EmptiedTopics, hasShapeOf, restoreConfigs } from './emptied-topics.ts';
 import { untilAllMarkersWritten } from './ending-transactions.ts';
+import { resetGroups } from './groups.ts';
 import { removeOtherAccess } from './security/restore-access.ts';
 import { replaceTopics } from './topics.ts';
 import { waitUntil } from './wait-until.ts';
@@ -21,14 +24,13 @@ const anyCoordinatorKey = 'anyone';
 const coordinatorTypes = [0, 1];
 
 const timeoutMs = 10_000;
-const transactionStateTopic = '__transaction_state';
 
 /** Restarts stopped brokers, removes network faults, and takes retired brokers back. Resolves when all brokers are unfenced. */
 export async function restoreBrokers(cluster: DirectCluster, brokers: readonly EmbeddedBroker[]): Promise<void> {
   for (const broker of brokers) broker.heal();
   await Promise.all(brokers.map((broker) => broker.start()));
   await untilUnfenced(cluster, brokers, timeoutMs);
-  const { retiring, retired } = readGoals(cluster.anyReachableBroker().cluster!.metadata);
+  const { retiring, retired } = readGoals(cluster.image);
   if (retiring.length === 0 && retired.size === 0) return;
   await alterGoals(cluster, { cancel: true, retire: [...retiring, ...retired.keys()] });
   await waitUntil(cluster.clock, 'all brokers registered', () => notReadyReason(brokers) ?? { found: true }, { timeout: timeoutMs });
@@ -59,33 +61,59 @@ function notReadyReason(brokers: readonly EmbeddedBroker[]): string | undefined 
   return undefined;
 }
 
-/**
- * Resets a cluster to its initial state: only the configured topics, schemas and seed records, and no groups, open transactions or dynamic configs.
- * Restores the configured users and ACLs.
- * Transactional ids keep their producer ids, so an application can create its producer once and use it in every test.
- */
-export async function resetState(cluster: DirectCluster, brokers: readonly EmbeddedBroker[], description: Description): Promise<void> {
-  await removeDynamicConfigs(cluster, brokers);
-  await removeOtherAccess(cluster, description);
-  await Promise.all(brokers.map(({ broker }) => broker?.abortOpenTransactions()));
-  await untilAllMarkersWritten(cluster);
-  await allowDeletion(cluster);
-  const existing = cluster.anyReachableBroker().cluster!.metadata.topics.all();
-  // Also delete configured topics that do not exist yet, because a client may auto-create them before the DeleteTopics request arrives.
-  const names = new Set([...existing.map(({ name }) => name), ...description.topics.map(({ name }) => name)]);
-  names.delete(transactionStateTopic);
-  await replaceTopics(cluster, [...names], description.topics);
-  await applySetUp(cluster, description);
-  await untilCoordinatorsLoaded(cluster, timeoutMs);
+/** What a reset works on. */
+export interface ResetParts {
+  readonly brokers: readonly EmbeddedBroker[];
+  readonly direct: DirectCluster;
+  readonly clients: ClientActivity;
+  readonly emptied: EmptiedTopics;
 }
 
-/** The brokers refuse to delete the topic of the schema registry while it has this mark. */
-async function allowDeletion(cluster: DirectCluster): Promise<void> {
+/**
+ * Resets a cluster to the topics, schemas, seed records, users and ACLs of a description, without open transactions or dynamic configs.
+ * Running applications keep working: their group members stay, their topics are only emptied, and transactional ids keep their producer ids.
+ */
+export async function resetState({ direct: cluster, brokers, clients, emptied }: ResetParts, description: Description): Promise<void> {
+  await removeDynamicConfigs(cluster, brokers);
+  await removeOtherAccess(cluster, description);
+  await untilCoordinatorsLoaded(cluster, timeoutMs);
+  await Promise.all(brokers.map(({ broker }) => broker?.abortOpenTransactions()));
+  await untilAllMarkersWritten(cluster);
+  const ofRegistry = await allowDeletion(cluster);
+  // Read the sockets first, because the last test may just have closed its clients.
+  await cluster.clock.nextTurn();
+  await cluster.clock.nextTurn();
+  const members = await resetGroups(cluster, clients);
+  const inUse = clients.topicsInUse(members.map(({ memberId }) => memberId));
+  for (const { topic } of members.flatMap(({ partitions }) => partitions ?? [])) inUse.add(topic);
+  for (const name of ofRegistry) inUse.delete(name);
+
+  const declared = new Map(description.topics.map((topic) => [topic.name, topic]));
+  const existing = cluster.image.topics.all().filter(({ name }) => !isInternalTopic(name));
+  const kept = existing.filter(
+    (topic) => inUse.has(topic.name) && (!declared.has(topic.name) || hasShapeOf(topic, declared.get(topic.name)!)),
+  );
+  const keptNames = new Set(kept.map(({ name }) => name));
+  // Also delete declared topics that do not exist yet, because a client may auto-create them before the DeleteTopics request arrives.
+  const deleted = [...new Set([...existing.map(({ name }) => name), ...declared.keys()])].filter((name) => !keptNames.has(name));
+  const { restored = [], created = [] } = Object.groupBy(description.topics, ({ name }) => (keptNames.has(name) ? 'restored' : 'created'));
+  await Promise.all([
+    replaceTopics(cluster, deleted, created),
+    emptied.empty(cluster, kept),
+    ...restored.map((topic) => restoreConfigs(cluster, topic)),
+  ]);
+  emptied.undeclared = new Set([...keptNames].filter((name) => !declared.has(name)));
+  await applySetUp(cluster, description, { emptied: keptNames });
+  clients.reset(deleted);
+}
+
+/** The brokers refuse to delete the topic of the schema registry while it has this mark. @returns the topics that had it */
+async function allowDeletion(cluster: DirectCluster): Promise<string[]> {
   await untilSameMetadata(cluster);
-  const { topics, configs } = cluster.anyReachableBroker().cluster!.metadata;
-  for (const { name } of topics.all())
-    if (isManagedByRegistry(configs.of('topic', name)))
-      await alterSettings(cluster, { kind: 'topic', name }, { [managedByRegistry]: null });
+  const { topics, configs } = cluster.image;
+  const marked = topics.all().flatMap(({ name }) => (isManagedByRegistry(configs.of('topic', name)) ? name : []));
+  for (const name of marked) await alterSettings(cluster, { kind: 'topic', name }, { [managedByRegistry]: null });
+  return marked;
 }
 
 export async function untilCoordinatorsLoaded(cluster: DirectCluster, timeout: number, signal?: AbortSignal): Promise<void> {
@@ -97,7 +125,7 @@ export async function untilCoordinatorsLoaded(cluster: DirectCluster, timeout: n
 
 /** Removes dynamic broker configs, per broker and cluster-wide. */
 async function removeDynamicConfigs(cluster: DirectCluster, brokers: readonly EmbeddedBroker[]): Promise<void> {
-  const { configs } = cluster.anyReachableBroker().cluster!.metadata;
+  const { configs } = cluster.image;
   const resources = ['', ...brokers.map(({ id }) => String(id))].flatMap((resourceName) => {
     const names = [...configs.of('broker', resourceName).keys()];
     if (names.length === 0) return [];

@@ -23,8 +23,10 @@ import {
 } from '#platform';
 import { applySetUp } from './apply-set-up.ts';
 import { BrokerControls } from './broker-controls.ts';
+import { ClientActivity } from './client-activity.ts';
 import { DirectCluster } from './direct-cluster.ts';
 import { EmbeddedBroker } from './embedded-broker.ts';
+import { EmptiedTopics } from './emptied-topics.ts';
 import { FaultInjector } from './faults.ts';
 import { KafkaCluster } from './kafka-cluster.ts';
 import { OptionError } from './option-error.ts';
@@ -103,7 +105,7 @@ async function startBrokers(
   await untilUnfenced(direct, brokers, remainingMs(), signal);
   for (const note of description.notes) warn(logger, note);
   await Promise.all([
-    removeOtherAccess(direct, description).then(() => applySetUp(direct, description, (message) => warn(logger, message))),
+    removeOtherAccess(direct, description).then(() => applySetUp(direct, description, { warn: (message) => warn(logger, message) })),
     untilCoordinatorsLoaded(direct, remainingMs(), signal),
   ]);
   for (const { broker } of brokers) broker?.admitClients();
@@ -181,11 +183,11 @@ function createBrokers(
   const advertised = (id: number): Address[] =>
     advertise === undefined ? [] : [{ host: advertise, port: addresses[ids.indexOf(id)]!.port }];
   const route = createAddressMap(ids, addresses, (id) => [...formerAddresses(id), ...advertised(id)]);
-  const faults = new FaultInjector({
-    clock,
-    isBroker: (clientId) => ids.some((id) => clientId === `broker-${id}`),
-    nameOf: (topicId) => brokers.find(({ cluster }) => cluster !== undefined)?.cluster?.metadata.topics.byId(topicId)?.name,
-  });
+  const nameOf = (topicId: string): string | undefined =>
+    brokers.map(({ cluster }) => cluster?.metadata.topics.byId(topicId)?.name).find(Boolean);
+  const clients = new ClientActivity(clock, nameOf);
+  const faults = new FaultInjector({ clock, clients, nameOf, isBroker: (clientId) => ids.some((id) => clientId === `broker-${id}`) });
+  const emptied = new EmptiedTopics();
   const controls = new BrokerControls(() => brokers, logger as Logger);
   const brokers: EmbeddedBroker[] = ids.map(
     (id, index) =>
@@ -207,6 +209,7 @@ function createBrokers(
         random: (run) => random.fork(`broker ${id}, life ${run}`),
         route,
         controls,
+        firstOffsetOf: emptied.firstOffsetOf,
         intercept: (broker) => faults.createInterceptor(broker.id),
       }),
   );
@@ -216,6 +219,8 @@ function createBrokers(
     brokers,
     direct: new DirectCluster(brokers, clock, retryTimeoutMs),
     faults,
+    clients,
+    emptied,
     security,
     data,
     isPersistent: directory !== undefined && temporaryDirectory === undefined,
@@ -264,6 +269,7 @@ function chooseDirectory(
 function testClusterSettings(brokers: number): Map<string, string> {
   const coordinatorPartitions = String(Math.min(brokers, 3));
   return new Map([
+    ['test.timing.enable', 'true'],
     // Allow session timeouts below Kafka's minimum of 6 s.
     ['group.min.session.timeout.ms', '100'],
     ['group.consumer.min.session.timeout.ms', '100'],

@@ -4,14 +4,21 @@ import { type ClusterOptions, clusterOptionRules } from './options.ts';
 import { startCluster } from './start-cluster.ts';
 
 export interface UseClusterOptions extends ClusterOptions {
-  /** True to reset the cluster before each test. Default true. */
+  /** True to reset the cluster before each test, unless another one is running. Default true. */
   readonly reset?: boolean;
+}
+
+interface StartingTest {
+  /** Whether the test is still in progress. Hooks after a test are no substitute, because they miss tests that skip themselves. */
+  isRunning(): boolean;
+  /** Arranges that the result of `report` is shown if the test fails. */
+  explainFailure(report: () => Promise<string>): void;
 }
 
 /** The hooks of a test framework. */
 export interface TestHooks {
   beforeAll(action: () => Promise<void>): void;
-  beforeEach(action: () => Promise<void>): void;
+  beforeEach(action: (test: StartingTest) => Promise<void>): void;
   afterAll(action: () => Promise<void>): void;
 }
 
@@ -23,13 +30,20 @@ export function useClusterWith(hooks: TestHooks, given: UseClusterOptions): Kafk
   optionsRule<UseClusterOptions>({ ...clusterOptionRules, reset: flag })(given, '');
   const { reset = true, ...options } = given;
   let cluster: KafkaCluster | undefined;
-  let isFresh = true;
+  let tests: StartingTest[] = [];
+  let lastReset: Promise<void> | undefined;
   hooks.beforeAll(async () => {
     cluster = await startCluster(options);
   });
-  hooks.beforeEach(async () => {
-    if (!isFresh && reset) await cluster?.reset();
-    isFresh = false;
+  hooks.beforeEach(async (test) => {
+    const current = cluster;
+    if (current === undefined) return;
+    // A reset would take the records of concurrent tests, and of the test that has started a subtest.
+    const running = tests.filter((other) => other.isRunning());
+    if (reset && tests.length > 0 && running.length === 0) lastReset = current.reset();
+    tests = [...running, test];
+    test.explainFailure(() => current.report());
+    await lastReset;
   });
   hooks.afterAll(async () => {
     await cluster?.close();

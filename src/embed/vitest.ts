@@ -6,7 +6,7 @@ import { type ClusterInformation, clientEnvironment, toClusterInformation } from
 import type { KafkaCluster } from './kafka-cluster.ts';
 import type { ClusterOptions } from './options.ts';
 import { startCluster } from './start-cluster.ts';
-import { type UseClusterOptions, useClusterWith } from './use-cluster.ts';
+import { type TestHooks, type UseClusterOptions, useClusterWith } from './use-cluster.ts';
 
 declare module 'vitest' {
   export interface ProvidedContext {
@@ -35,7 +35,24 @@ export default globalSetup();
 
 /** Starts one cluster for a test file before the first test, resets it between tests, and closes it after the last. */
 export function useCluster(options: UseClusterOptions = {}): KafkaCluster {
-  return useClusterWith({ beforeAll, beforeEach, afterAll }, options);
+  return useClusterWith({ beforeAll, beforeEach: beforeEachTest, afterAll }, options);
 }
+
+const beforeEachTest: TestHooks['beforeEach'] = (action) => {
+  /** A test that is retried or repeated keeps its task, but its earlier attempt has ended. */
+  const attempts = new WeakMap<object, object>();
+  beforeEach(({ task, onTestFailed }) => {
+    const attempt = {};
+    attempts.set(task, attempt);
+    return action({
+      isRunning: () => task.result?.state === 'run' && attempts.get(task) === attempt,
+      explainFailure: (report) =>
+        onTestFailed(async () => {
+          const error = task.result?.errors?.at(-1);
+          if (error !== undefined) error.message += `\n\n${await report()}\n`;
+        }),
+    });
+  });
+};
 
 export * from './index.ts';

@@ -1,12 +1,15 @@
-import { describeGroup, describeGroupWithLag, nameOf, readMetadata } from '#client';
-import { NetworkError } from '#platform';
-import { KafkaError } from '#protocol';
+import { describeGroup, nameOf, readMetadata } from '#client';
 import { checkMethods } from './arguments/check-methods.ts';
 import { waitMethods } from './arguments/methods.ts';
+import type { ClientActivity } from './client-activity.ts';
 import type { DirectCluster } from './direct-cluster.ts';
+import { explainLag, findObstacle } from './group-progress.ts';
 import { type RecordsOptions, readRecords } from './read-records.ts';
 import type { ReadRecord } from './record.ts';
-import { type GroupWaitOptions, type LagWaitOptions, type LeaderWaitOptions, type WaitOptions, waitUntil } from './wait-until.ts';
+import { type GroupWaitOptions, type LagWaitOptions, type LeaderWaitOptions, retryUntil, type WaitOptions } from './wait-until.ts';
+
+/** How long an obstacle counts that may be intended. It is several times the longest empty fetch of a test cluster. */
+const maxDoubtMs = 2_000;
 
 /** Waits for conditions in tests. If a wait times out, the error describes the last state. */
 export class WaitFor {
@@ -15,9 +18,11 @@ export class WaitFor {
   }
 
   readonly #cluster: DirectCluster;
+  readonly #clients: ClientActivity;
 
   /** @internal */
-  constructor(cluster: DirectCluster) {
+  constructor(cluster: DirectCluster, clients: ClientActivity) {
+    this.#clients = clients;
     this.#cluster = cluster;
   }
 
@@ -27,8 +32,8 @@ export class WaitFor {
   }
 
   /**
-   * Waits until a group is 'stable' (it has members, and their assignment is complete) or 'empty' (it has no members). A group that does
-   * not exist is neither stable nor empty.
+   * Waits until a group is 'stable' or 'empty' (it has no members). A stable group fetches all its partitions, so the next record reaches
+   * it, even if it starts at the latest offset. A group that does not exist is neither stable nor empty.
    * @returns the members of the group
    */
   group(
@@ -38,30 +43,26 @@ export class WaitFor {
   ): Promise<readonly { readonly clientId: string; readonly memberId: string }[]> {
     const { members: memberCount } = options;
     const what = `group ${groupId} ${state}${memberCount === undefined ? '' : ` with ${memberCount} members`}`;
+    const { clock } = this.#cluster;
+    let doubtedSince: number | undefined;
     return this.#until(what, options, async () => {
+      const since = doubtedSince ?? clock.monotonic();
+      doubtedSince = undefined;
       const group = await describeGroup(this.#cluster, groupId);
       const matches = group.state.toLowerCase() === state && (memberCount === undefined || group.members.length === memberCount);
-      if (matches) return { found: group.members };
-      return `state ${group.state}, members: ${joinOrNone(group.members.map(({ clientId, partitions }) => `${clientId} with ${joinOrNone((partitions ?? []).map(nameOf))}`))}`;
+      if (!matches)
+        return `state ${group.state}, members: ${joinOrNone(group.members.map(({ clientId, partitions }) => `${clientId} with ${joinOrNone((partitions ?? []).map(nameOf))}`))}`;
+      const obstacle = state === 'stable' ? await findObstacle(this.#cluster, this.#clients, group) : undefined;
+      if (obstacle?.isCertain) return obstacle.reason;
+      doubtedSince = since;
+      return obstacle === undefined || clock.monotonic() - since >= maxDoubtMs ? { found: group.members } : obstacle.reason;
     });
   }
 
-  /** Waits until the group's lag is at most `lag` in each partition. */
+  /** Waits until the group's lag is at most `lag` in each partition of its topics. With 0, it has committed all their records. */
   lag(groupId: string, lag: number, options: LagWaitOptions = {}): Promise<void> {
     return this.#until(`lag ${lag} of group ${groupId}`, options, async () => {
-      const { offsets } = await describeGroupWithLag(this.#cluster, groupId);
-      const groupOffsets = offsets.filter(({ topic }) => options.topic === undefined || topic === options.topic);
-      if (groupOffsets.length === 0) return 'no committed offsets';
-      // A partition without records has no lag, even without a committed offset.
-      const isBehind = groupOffsets.some(({ currentOffset, logEndOffset, lag: partitionLag }) =>
-        currentOffset === null ? logEndOffset !== 0n : partitionLag === null || partitionLag > BigInt(lag),
-      );
-      if (!isBehind) return { found: undefined };
-      return joinOrNone(
-        groupOffsets.map(
-          (position) => `${nameOf(position)} at ${position.currentOffset ?? 'no offset'} of ${position.logEndOffset ?? 'unknown'}`,
-        ),
-      );
+      return (await explainLag(this.#cluster, groupId, BigInt(lag), options.topic)) ?? { found: undefined };
     });
   }
 
@@ -88,20 +89,7 @@ export class WaitFor {
   }
 
   #until<T>(what: string, options: WaitOptions, check: () => Promise<{ readonly found: T } | string>): Promise<T> {
-    return waitUntil(
-      this.#cluster.clock,
-      what,
-      async () => {
-        try {
-          return await check();
-        } catch (error) {
-          // The broker may not be ready yet. Retry until the timeout.
-          if (error instanceof KafkaError || error instanceof NetworkError) return error.message;
-          throw error;
-        }
-      },
-      options,
-    );
+    return retryUntil(this.#cluster.clock, what, check, options);
   }
 }
 

@@ -1,4 +1,5 @@
-import { type Clock, sleep } from '#platform';
+import { type Clock, getOrInsert, NetworkError, sleep } from '#platform';
+import { KafkaError } from '#protocol';
 
 /** Timeout and abort signal of a wait. */
 export interface WaitOptions {
@@ -13,7 +14,7 @@ export interface GroupWaitOptions extends WaitOptions {
 }
 
 export interface LagWaitOptions extends WaitOptions {
-  /** Check only the lag of this topic. Default: all topics with committed offsets. */
+  /** Check only the lag of this topic. Default: all topics that the group reads. */
   readonly topic?: string;
 }
 
@@ -29,6 +30,12 @@ export interface LeaderWaitOptions extends WaitOptions {
 const defaultTimeoutMs = 10_000;
 const pollIntervalMs = 5;
 
+/** Returns the result, or a description of the current state if the condition is not met. */
+type Check<T> = () => Promise<{ readonly found: T } | string> | { readonly found: T } | string;
+
+/** The waits in progress, by the clock of their cluster. */
+const pendingWaits = new WeakMap<Clock, Set<{ text: string }>>();
+
 /** The timeout expired before a condition was met. The message contains the last observed state. */
 export class TimeoutError extends Error {
   constructor(message: string) {
@@ -37,23 +44,49 @@ export class TimeoutError extends Error {
   }
 }
 
-/**
- * Polls until a condition is met.
- * @param check returns the result, or a description of the current state if the condition is not met
- * @throws TimeoutError with `what` and the last state; the signal's reason
- */
+/** Polls until a condition is met. @throws TimeoutError with `what` and the last state; the signal's reason */
 export async function waitUntil<T>(
   clock: Clock,
   what: string,
-  check: () => Promise<{ readonly found: T } | string> | { readonly found: T } | string,
+  check: Check<T>,
   { timeout = defaultTimeoutMs, signal }: WaitOptions = {},
 ): Promise<T> {
   const deadline = clock.monotonic() + timeout;
-  for (;;) {
-    signal?.throwIfAborted();
-    const result = await check();
-    if (typeof result !== 'string') return result.found;
-    if (clock.monotonic() >= deadline) throw new TimeoutError(`${what}: timed out after ${timeout} ms. Last state: ${result}.`);
-    await sleep(clock, pollIntervalMs, signal);
+  const wait = { text: what };
+  const pending = getOrInsert(pendingWaits, clock, () => new Set()).add(wait);
+  try {
+    for (;;) {
+      signal?.throwIfAborted();
+      const result = await check();
+      if (typeof result !== 'string') return result.found;
+      if (clock.monotonic() >= deadline) throw new TimeoutError(`${what}: timed out after ${timeout} ms. Last state: ${result}.`);
+      wait.text = `${what}: ${result}`;
+      await sleep(clock, pollIntervalMs, signal);
+    }
+  } finally {
+    pending.delete(wait);
   }
+}
+
+/** Like {@link waitUntil}, but an error of a broker counts as a state. The broker may not be ready yet. */
+export function retryUntil<T>(clock: Clock, what: string, check: Check<T>, options?: WaitOptions): Promise<T> {
+  const checkOrExplain = async () => {
+    try {
+      return await check();
+    } catch (error) {
+      if (error instanceof KafkaError || error instanceof NetworkError) return error.message;
+      throw error;
+    }
+  };
+  return waitUntil(clock, what, checkOrExplain, options);
+}
+
+/** What a cluster's waits are for, with their last states. The timeout of a test runner usually comes before their own. */
+export function describePendingWaits(clock: Clock): string[] {
+  return Array.from(pendingWaits.get(clock) ?? [], ({ text }) => text);
+}
+
+/** Omits the waits of earlier tests from {@link describePendingWaits}. */
+export function forgetPendingWaits(clock: Clock): void {
+  pendingWaits.delete(clock);
 }

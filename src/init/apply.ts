@@ -33,6 +33,8 @@ interface ApplyOptions {
   registry(): Promise<SchemaRegistry>;
   /** Receives each difference between the description and the cluster that remains. */
   warn(message: string): void;
+  /** The topics whose records the reset of a test cluster has deleted. They get their seed records again. */
+  readonly emptied?: ReadonlySet<string> | undefined;
 }
 
 /**
@@ -158,10 +160,10 @@ async function addMissingAcls(cluster: Cluster, acls: readonly Acl[]): Promise<v
 }
 
 /** An offline partition causes only a warning. Otherwise one lost broker would keep all others from restarting. */
-async function seed(cluster: Cluster, topic: DescribedTopic, { warn }: ApplyOptions): Promise<void> {
+async function seed(cluster: Cluster, topic: DescribedTopic, { warn, emptied }: ApplyOptions): Promise<void> {
   const describe = (problem: string, fix?: string) => topic.place.at('records').describe(undefined, problem, fix);
   try {
-    if (!(await seedTopic(cluster, topic)))
+    if (!(await seedTopic(cluster, topic, emptied?.has(topic.name))))
       warn(describe('not written, because the topic has other records', 'To get them, delete the topic and start again'));
   } catch (error) {
     if (isRetriableFailure(error) || isBehindOtherWriter(error))

@@ -24,16 +24,17 @@ const maxSeedingMs = 300_000;
  * Writes the seed records of a topic exactly once. The log itself is the progress: seed record n of a partition belongs at offset n, and
  * each batch is a conditional append at that offset. So several brokers may seed at the same time, and any of them can continue after a
  * crash. Retention does not lower the log end offset, so deleted records do not return.
+ * @param isEmptied true to append them again at any offset, because the reset of a test cluster has deleted them
  * @returns false if the topic has other records, so that the seed records cannot be written
  * @throws InitError, KafkaError, NetworkError
  */
-export async function seedTopic(cluster: Cluster, { name, records, place }: DescribedTopic): Promise<boolean> {
+export async function seedTopic(cluster: Cluster, { name, records, place }: DescribedTopic, isEmptied = false): Promise<boolean> {
   if (records.length === 0) return true;
   // A failed condition means that another broker is ahead. Its records count only when they are committed.
   return retry(cluster.clock, { backoff: backoffs.request, timeoutMs: maxSeedingMs, isRetriable: isBehindOtherWriter }, async () => {
     const topic = await lookUpTopic(cluster, name);
     if (topic === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`);
-    const ends = await readOffsets(cluster, topic, latestTimestamp);
+    const ends = isEmptied ? topic.partitions.map(() => 0) : await readOffsets(cluster, topic, latestTimestamp);
     // Compare the totals, because keys belong to other partitions after the topic has got more of them.
     if (ends.reduce((sum, end) => sum + end) >= records.length) return true;
     const count = topic.partitions.length;
@@ -49,7 +50,9 @@ export async function seedTopic(cluster: Cluster, { name, records, place }: Desc
     const settings = await describeSettings(cluster, { kind: 'topic', name });
     // Half of the limit, because the size of a batch is estimated.
     const batchBytes = Math.min(maxBatchBytes, Number(settings.find(({ name }) => name === 'max.message.bytes')!.value) / 2);
-    const writes = [...byPartition].map(([partition, own]) => writeFrom(cluster, topic, partition, own, ends[partition]!, batchBytes));
+    const writes = [...byPartition].map(([partition, own]) =>
+      writeFrom(cluster, topic, partition, own, isEmptied ? undefined : ends[partition]!, batchBytes),
+    );
     for (const outcome of await Promise.allSettled(writes)) if (outcome.status === 'rejected') throw outcome.reason;
     return true;
   });
@@ -80,19 +83,19 @@ async function endsWithSeeds(cluster: Cluster, topic: KnownTopic, seeds: Describ
   return matches === ranges.length;
 }
 
-/** Appends the records of one partition, starting at `offset`. @throws KafkaError OFFSET_OUT_OF_RANGE if the log ends elsewhere */
+/** Appends the records of one partition, starting at `offset` if it is given. @throws KafkaError OFFSET_OUT_OF_RANGE if the log ends elsewhere */
 async function writeFrom(
   cluster: Cluster,
   topic: KnownTopic,
   partition: number,
   records: readonly DescribedRecord[],
-  offset: number,
+  offset: number | undefined,
   batchBytes: number,
 ): Promise<void> {
   const writer = createWriter(cluster, topic, partition);
-  for (let start = offset, end = offset; start < records.length; start = end) {
+  for (let start = offset ?? 0, end = start; start < records.length; start = end) {
     let bytes = estimateRecordSize(records[end++]!);
     while (end < records.length && (bytes += estimateRecordSize(records[end]!)) <= batchBytes) end++;
-    await writer.write(records.slice(start, end), undefined, BigInt(start));
+    await writer.write(records.slice(start, end), undefined, offset === undefined ? undefined : BigInt(start));
   }
 }

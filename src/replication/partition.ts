@@ -520,9 +520,9 @@ export class Partition {
    * @throws KafkaError OFFSET_OUT_OF_RANGE. POLICY_VIOLATION if the topic's cleanup.policy does not contain "delete". REQUEST_TIMED_OUT if
    * some followers have not deleted the records after `timeoutMs`. These followers still delete the records later.
    */
-  async deleteRecordsBefore(offset: bigint, timeoutMs: number): Promise<bigint> {
+  async deleteRecordsBefore(offset: bigint, timeoutMs: number, { evenIfCompacted = false } = {}): Promise<bigint> {
     this.checkLeader();
-    if (!this.log.config.cleanupPolicy.includes('delete'))
+    if (!evenIfCompacted && !this.log.config.cleanupPolicy.includes('delete'))
       throw new KafkaError('POLICY_VIOLATION', `${this.name}: records can only be deleted if cleanup.policy contains "delete"`);
     if (offset === -1n) await this.waitUntilAcknowledgedRecordsAreCommitted(timeoutMs);
     const target = offset === -1n ? this.highWatermark : offset;

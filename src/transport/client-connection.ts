@@ -45,6 +45,8 @@ export interface ClientConnection {
   /** Resolves when the last request that later ones must not overtake has taken effect. Undefined if there is none. */
   pausedWork?: Promise<void> | undefined;
   readonly closed: boolean;
+  /** Whether the client has closed or reset the connection before the server did. Its last requests may still be in progress. */
+  readonly isClosedByClient?: boolean;
   /** Whether responses to this client may contain file ranges. False for example with TLS. */
   readonly sendsFiles: boolean;
   /** Ignores further requests, and ends the connection after the responses to the requests in progress. */

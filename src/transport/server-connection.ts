@@ -62,6 +62,7 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
   clientSoftware?: { name: string; version: string };
   requests?: RequestCounts;
   pausedWork: Promise<void> | undefined;
+  isClosedByClient = false;
   readonly #connection: Connection;
   readonly #owner: ServerConnectionOwner;
   readonly #limits: ServerLimits;
@@ -121,6 +122,7 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
     connection.onClose((error) => this.#handleClose(error));
     connection.onEnd(() => {
       this.#peerEnded = true;
+      this.isClosedByClient = !this.#isEnding;
       if (this.#state === 'sniffing') this.#end();
       else this.#process();
     });
@@ -540,6 +542,7 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
 
   #handleClose(error: Error | undefined): void {
     if (this.#state === 'gone') return;
+    this.isClosedByClient ||= error !== undefined && !this.#isEnding;
     if (error !== undefined && this.#pendingSetup() === 'TLS handshake')
       this.#owner.logClientError('tls', this, `failed the TLS handshake: ${error.message}`);
     else if (error !== undefined) this.#owner.log.debug({ remote: this.remote, err: error }, 'a client connection failed');

@@ -105,6 +105,7 @@ export const clusterMethods = {
     records: { topic, options: optional(recordsOptions) },
     moveLeader: { topic, partition, broker },
     advanceTime: { ms: duration },
+    report: {},
     reset: { options: optional(options({ topics: checkedElsewhere, schemas: checkedElsewhere })) },
     snapshot: { directory: text },
     close: {},

@@ -54,5 +54,5 @@ async function removeClientQuotas(cluster: DirectCluster): Promise<void> {
 }
 
 function imageOf(cluster: DirectCluster): MetadataImage {
-  return cluster.anyReachableBroker().cluster!.metadata;
+  return cluster.image;
 }

@@ -1,0 +1,205 @@
+import { findErrors, type InterceptedRequest, type Outcome } from '#broker';
+import { nameOf } from '#client';
+import { BoundedMap, type Clock, getOrInsert } from '#platform';
+import type { FetchRequest } from '#protocol/apis/fetch.ts';
+import type { ClientConnection } from '#transport';
+
+/** How long a client may take to connect again after a fault. It is the longest default backoff of librdkafka. */
+const reconnectMs = 10_000;
+/** Bounds what is remembered of a cluster that is never reset. */
+const maxEntries = 10_000;
+
+const recordApis = new Set(['Produce', 'Fetch', 'ShareFetch']);
+const memberApis = /^(JoinGroup|SyncGroup|OffsetCommit|\w*Heartbeat)$/;
+
+/** Orders the events of all brokers. Two of them can have the same time. */
+type Moment = number;
+
+/** 'lost': a fault has closed the connection, so its client may still be running. 'gone': the client has closed it, or has not come back. */
+export type Presence = 'connected' | 'lost' | 'gone';
+
+interface Client {
+  readonly connection: ClientConnection;
+  readonly broker: number;
+  readonly clientId: string;
+  /** The topics that it has written or read. */
+  readonly topics: Set<string>;
+  /** The partitions of its fetch session, as `topic-partition`. */
+  readonly session: Set<string>;
+  readonly fetchedAt: Map<string, Moment>;
+  /** The group whose response to a first JoinGroup it waits for. Old clients have no member id until then. */
+  joiningGroup?: string | undefined;
+  /** Monotonic time. */
+  lostAt?: number;
+}
+
+interface Member {
+  client: Client;
+  /** When it got its first and its current assignment. Infinite while it waits for one. */
+  firstAssignedAt: Moment;
+  assignedAt: Moment;
+}
+
+/** The fields that the requests and responses of all group protocols share, or lack. */
+interface GroupMessage {
+  readonly groupId?: string;
+  readonly memberId?: string | null;
+  readonly assignment?: unknown;
+  readonly activeTasks?: unknown;
+}
+
+/**
+ * What the clients of a test cluster do, across all brokers: who is connected, and which topics and groups they use. Waits, resets and the
+ * report of a failed test rely on it. No single broker knows this, because a fetch names no group.
+ */
+export class ClientActivity {
+  /** The errors since the last reset, and how often each has occurred. */
+  readonly errors = new BoundedMap<string, number>(maxEntries);
+  /** The fetch offsets since the last reset, by client id and partition. */
+  readonly positions = new BoundedMap<string, Map<string, { readonly first: bigint; last: bigint }>>(maxEntries);
+  /** Each is called once, when its group gets a new member. */
+  readonly onNewMember = new Map<string, () => void>();
+  readonly #clock: Clock;
+  readonly #topicOf: (topicId: string) => string | undefined;
+  /** Has no client that is gone. */
+  readonly #clients = new Map<ClientConnection, Client>();
+  readonly #members = new BoundedMap<string, Member>(maxEntries);
+  readonly #topicsCreatedAt = new BoundedMap<string, Moment>(maxEntries);
+  #now: Moment = 0;
+
+  /** @param topicOf returns the name of the topic with this id */
+  constructor(clock: Clock, topicOf: (topicId: string) => string | undefined) {
+    this.#clock = clock;
+    this.#topicOf = topicOf;
+  }
+
+  /** Notes a request of a client, and later its response. @param topics the topics that the request names */
+  observe(broker: number, received: InterceptedRequest, topics: readonly string[], outcome: Outcome): void {
+    const api = received.api.name;
+    const client = this.#clients.get(received.connection) ?? this.#add(broker, received);
+    this.#now++;
+    if (recordApis.has(api)) for (const topic of topics) client.topics.add(topic);
+    if (api === 'CreateTopics') for (const topic of topics) getOrInsert(this.#topicsCreatedAt, topic, () => this.#now);
+    if (api === 'Fetch') this.#noteFetch(client, received.request as unknown as FetchRequest);
+    const request = memberApis.test(api) ? (received.request as GroupMessage) : undefined;
+    if (request !== undefined) this.#noteMember(client, api, request);
+    const noteResponse = (response: Awaited<Outcome>) => {
+      this.#noteErrors(client, api, response);
+      if (request !== undefined && typeof response === 'object') this.#noteMember(client, api, request, response as GroupMessage);
+    };
+    if (outcome instanceof Promise) outcome.then(noteResponse, () => {});
+    else noteResponse(outcome);
+  }
+
+  /** Called when a broker starts. Its earlier connections are lost, and their clients could not come back until now. */
+  noteStart(broker: number): void {
+    for (const client of this.#clients.values())
+      if (client.broker === broker && !client.connection.isClosedByClient) client.lostAt = this.#clock.monotonic();
+  }
+
+  /** Whether the client of a group member is still there. */
+  presenceOf(groupId: string, memberId: string): Presence {
+    const clients = [...this.#clients.values()];
+    const client = this.#members.get(memberId)?.client ?? clients.find(({ joiningGroup }) => joiningGroup === groupId);
+    return client === undefined ? 'gone' : this.#presenceOf(client);
+  }
+
+  /**
+   * Counts the connections with a member's client id that have fetched a partition since the member got its assignment.
+   * @returns undefined for a member without a Kafka connection, such as one of the HTTP API
+   */
+  countFetchers(memberId: string, partition: string): number | undefined {
+    const member = this.#members.get(memberId);
+    if (member === undefined) return undefined;
+    const hasFetched = ({ clientId, fetchedAt }: Client) =>
+      clientId === member.client.clientId && (fetchedAt.get(partition) ?? 0) > member.assignedAt;
+    return this.#present().filter(hasFetched).length;
+  }
+
+  /** The topics that clients have written or read, and those that a client has created before one of these members began to consume. */
+  topicsInUse(memberIds: readonly string[]): Set<string> {
+    const startedAt = Math.max(0, ...memberIds.map((id) => this.#members.get(id)?.firstAssignedAt ?? 0));
+    const created = [...this.#topicsCreatedAt].flatMap(([topic, createdAt]) => (createdAt < startedAt ? [topic] : []));
+    return new Set([...created, ...this.#present().flatMap(({ topics }) => [...topics])]);
+  }
+
+  /** Forgets what belongs to the last test. */
+  reset(deletedTopics: readonly string[]): void {
+    this.errors.clear();
+    this.positions.clear();
+    for (const client of this.#clients.values()) if (this.#presenceOf(client) === 'gone') this.#clients.delete(client.connection);
+    for (const topic of deletedTopics) {
+      this.#topicsCreatedAt.delete(topic);
+      for (const { topics } of this.#clients.values()) topics.delete(topic);
+    }
+  }
+
+  #present(): Client[] {
+    return [...this.#clients.values()].filter((client) => this.#presenceOf(client) !== 'gone');
+  }
+
+  #presenceOf({ connection, lostAt }: Client): Presence {
+    if (!this.#clients.has(connection)) return 'gone';
+    if (lostAt === undefined) return connection.isClosedByClient ? 'gone' : 'connected';
+    return this.#clock.monotonic() - lostAt < reconnectMs ? 'lost' : 'gone';
+  }
+
+  #add(broker: number, { connection, clientId }: InterceptedRequest): Client {
+    const client: Client = { connection, broker, clientId: clientId ?? '', topics: new Set(), session: new Set(), fetchedAt: new Map() };
+    this.#clients.set(connection, client);
+    connection.onClose(() => {
+      if (!connection.isClosedByClient) client.lostAt ??= this.#clock.monotonic();
+      // A client that has closed its last connection has stopped, and will not replace those that it has lost.
+      const own = [...this.#clients.values()].filter((other) => other.clientId === client.clientId);
+      const hasStopped = connection.isClosedByClient && own.every((other) => this.#presenceOf(other) !== 'connected');
+      for (const other of own) if (hasStopped || this.#presenceOf(other) === 'gone') this.#clients.delete(other.connection);
+    });
+    return client;
+  }
+
+  #noteFetch({ clientId, session, fetchedAt }: Client, request: FetchRequest): void {
+    const name = ({ topic, topicId }: { topic: string; topicId: string }, partition: number) =>
+      nameOf({ topic: topic || (this.#topicOf(topicId) ?? topicId), partition });
+    const positions = getOrInsert(this.positions, clientId, () => new Map());
+    if (request.sessionEpoch <= 0) session.clear();
+    for (const topic of request.forgottenTopicsData) for (const partition of topic.partitions) session.delete(name(topic, partition));
+    for (const topic of request.topics) {
+      for (const { partition, fetchOffset } of topic.partitions) {
+        session.add(name(topic, partition));
+        getOrInsert(positions, name(topic, partition), () => ({ first: fetchOffset, last: fetchOffset })).last = fetchOffset;
+      }
+    }
+    for (const partition of session) fetchedAt.set(partition, this.#now);
+  }
+
+  /** Called for a request of a member, and again with its response. */
+  #noteMember(client: Client, api: string, request: GroupMessage, response?: GroupMessage): void {
+    const groupId = request.groupId!;
+    const memberId = response?.memberId || request.memberId;
+    if (api === 'JoinGroup') client.joiningGroup = memberId || response ? undefined : groupId;
+    if (api !== 'OffsetCommit' && !this.#members.has(memberId ?? '')) {
+      this.onNewMember.get(groupId)?.();
+      this.onNewMember.delete(groupId);
+    }
+    if (!memberId) return;
+    const never = Number.POSITIVE_INFINITY;
+    const member = this.#members.get(memberId) ?? { client, firstAssignedAt: never, assignedAt: never };
+    this.#members.set(memberId, member);
+    if (response === undefined) member.client = client;
+    if (api === 'JoinGroup' && response === undefined) member.assignedAt = never;
+    if (!response?.assignment && !response?.activeTasks) return;
+    member.assignedAt = ++this.#now;
+    member.firstAssignedAt = Math.min(member.firstAssignedAt, this.#now);
+  }
+
+  #noteErrors({ clientId }: Client, api: string, response: Awaited<Outcome>): void {
+    if (!response) return;
+    const errors = response === 'close' ? [{ error: 'a closed connection', topic: undefined }] : findErrors(response, this.#topicOf);
+    for (const { error, topic } of errors) {
+      // Every first JoinGroup gets this error.
+      if (error === 'MEMBER_ID_REQUIRED') continue;
+      const text = `client ${clientId} got ${error} for ${api}${topic === undefined ? '' : ` of ${topic}`}`;
+      this.errors.set(text, (this.errors.get(text) ?? 0) + 1);
+    }
+  }
+}

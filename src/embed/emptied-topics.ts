@@ -1,0 +1,70 @@
+import { alterSettings } from '#client';
+import type { DescribedTopic } from '#init';
+import type { TopicImage } from '#metadata';
+import { KafkaError } from '#protocol';
+import type { Partition } from '#replication';
+import type { DirectCluster } from './direct-cluster.ts';
+import { retryUntil } from './wait-until.ts';
+
+const deletionTimeoutMs = 5_000;
+
+/**
+ * The topics that the last reset has emptied instead of deleting them, because clients use them.
+ *
+ * A consumer may not have read all deleted records. With OFFSET_OUT_OF_RANGE, it would jump to the end and miss the first records of the
+ * next test, or stop. So brokers continue its fetch after the deleted records, as if compaction had removed them.
+ */
+export class EmptiedTopics {
+  /** The names that a test may create as if they did not exist, because the options do not declare them. */
+  undeclared = new Set<string>();
+  /** By topic id and partition. */
+  readonly #firstOffsets = new Map<string, bigint[]>();
+
+  /** The offset at which the current test's records start. */
+  readonly firstOffsetOf = (topicId: string, partition: number): bigint => this.#firstOffsets.get(topicId)?.[partition] ?? 0n;
+
+  /** Deletes all records of these topics, also of compacted ones, and forgets other topics. @throws TimeoutError */
+  async empty(cluster: DirectCluster, topics: readonly TopicImage[]): Promise<void> {
+    for (const id of this.#firstOffsets.keys()) if (!topics.some((topic) => topic.id === id)) this.#firstOffsets.delete(id);
+    await Promise.all(topics.flatMap((topic) => topic.partitions.map((_, index) => this.#emptyPartition(cluster, topic, index))));
+  }
+
+  #emptyPartition(cluster: DirectCluster, { name, id }: TopicImage, index: number): Promise<unknown> {
+    if (!this.#firstOffsets.has(id)) this.#firstOffsets.set(id, []);
+    let endOffset: bigint | undefined;
+    return retryUntil(cluster.clock, `emptying ${name}-${index}`, async () => {
+      const partition = leaderOf(cluster, name, index);
+      // Records above the high watermark belong to the last test too. Deleting fails until they are committed.
+      if (endOffset === undefined || endOffset > partition.log.logEndOffset) endOffset = partition.log.logEndOffset;
+      if (endOffset > partition.highWatermark) return `only ${partition.highWatermark} of ${endOffset} records are committed`;
+      this.#firstOffsets.get(id)![index] = endOffset;
+      return { found: await partition.deleteRecordsBefore(endOffset, deletionTimeoutMs, { evenIfCompacted: true }) };
+    });
+  }
+}
+
+/** Whether a topic has the partitions and replicas of a description, so that it need not be created again. */
+export function hasShapeOf({ partitions: existing }: TopicImage, { partitions, replicationFactor }: DescribedTopic): boolean {
+  const replicas = existing[0]!.replicas.length;
+  return (partitions ?? existing.length) === existing.length && (replicationFactor ?? replicas) === replicas;
+}
+
+/** Gives an existing topic exactly the configs of its description. @throws KafkaError */
+export async function restoreConfigs(cluster: DirectCluster, { name, configs }: DescribedTopic): Promise<void> {
+  const current = cluster.image.configs.of('topic', name);
+  const changed = [...current.keys(), ...configs.keys()].filter((config) => current.get(config) !== configs.get(config));
+  if (changed.length > 0)
+    await alterSettings(
+      cluster,
+      { kind: 'topic', name },
+      Object.fromEntries(changed.map((config) => [config, configs.get(config) ?? null])),
+    );
+}
+
+/** @throws KafkaError if the partition has no reachable leader */
+export function leaderOf(cluster: DirectCluster, topic: string, index: number): Partition {
+  const leader = cluster.image.topics.byName(topic)?.partitions[index]?.leader;
+  const broker = cluster.reachableBrokers.find(({ id }) => id === leader)?.broker;
+  if (broker === undefined) throw new KafkaError('LEADER_NOT_AVAILABLE', `${topic}-${index} has no leader`);
+  return broker.partitions.leader(topic, index);
+}

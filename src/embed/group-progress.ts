@@ -1,0 +1,95 @@
+/** The conditions behind `waitFor.group` and `waitFor.lag`. */
+import { type DescribedGroup, describeGroupWithLag, lagOf, nameOf, type TopicPartition } from '#client';
+import type { ClientActivity } from './client-activity.ts';
+import type { DirectCluster } from './direct-cluster.ts';
+import { describeAllGroups } from './groups.ts';
+
+/** Why a new record might not reach a group. If that is not certain, the cause may be intended and never end. */
+interface Obstacle {
+  readonly reason: string;
+  readonly isCertain: boolean;
+}
+
+/**
+ * Checks that a new record would reach a stable group. Most clients start at the latest offset, and look it up only after the rebalance.
+ * Their first fetch shows that they have done so.
+ */
+export async function findObstacle(cluster: DirectCluster, clients: ClientActivity, group: DescribedGroup): Promise<Obstacle | undefined> {
+  // Other protocols, such as that of Kafka Connect, assign no partitions.
+  if (group.members.some(({ partitions }) => partitions === null)) return undefined;
+  const assigned = group.members.flatMap(({ partitions }) => partitions!);
+  if (assigned.length === 0) return { reason: 'its members have no partitions. Create their topics before they start', isCertain: true };
+  const obstacle = group.type === 'share' ? await findUnstartedShare(cluster, group) : await findUnfetched(cluster, clients, group);
+  // A cooperative rebalance is stable between its two rounds. But a custom assignor may leave partitions out.
+  const [unassigned] = otherPartitions(cluster, assigned);
+  return obstacle ?? (unassigned && { reason: `${nameOf(unassigned)} is not assigned`, isCertain: false });
+}
+
+async function findUnstartedShare(cluster: DirectCluster, { groupId }: DescribedGroup): Promise<Obstacle | undefined> {
+  const unstarted = (await describeGroupWithLag(cluster, groupId)).offsets.find(({ currentOffset }) => (currentOffset ?? -1n) < 0n);
+  return unstarted && { reason: `no member has fetched ${nameOf(unstarted)} yet`, isCertain: true };
+}
+
+async function findUnfetched(cluster: DirectCluster, clients: ClientActivity, group: DescribedGroup): Promise<Obstacle | undefined> {
+  const owned = ownersIn(group).map((each) => ({ ...each, fetchers: clients.countFetchers(each.memberId, each.name) }));
+  const unfetched = owned.find(({ fetchers }) => fetchers === 0);
+  if (unfetched !== undefined) return { reason: `client ${unfetched.clientId} has not fetched ${unfetched.name} yet`, isCertain: true };
+  // A fetch names only a client id, which members of other groups often share. So all of them must have fetched, unless one has paused.
+  const all = (await describeAllGroups(cluster)).filter(({ type }) => type !== 'share').flatMap(ownersIn);
+  const connected = Map.groupBy(
+    all.filter(({ groupId, memberId }) => clients.presenceOf(groupId, memberId) !== 'gone'),
+    ({ name }) => name,
+  );
+  const unclear = owned.find(
+    ({ name, clientId, fetchers = Number.POSITIVE_INFINITY }) =>
+      fetchers < (connected.get(name) ?? []).filter((other) => other.clientId === clientId).length,
+  );
+  return (
+    unclear && { reason: `not all consumers with the client id ${unclear.clientId} have fetched ${unclear.name} yet`, isCertain: false }
+  );
+}
+
+function ownersIn({ groupId, members }: DescribedGroup) {
+  return members.flatMap(({ memberId, clientId, partitions }) =>
+    (partitions ?? []).map((partition) => ({ groupId, memberId, clientId, name: nameOf(partition) })),
+  );
+}
+
+/** Describes where a group has more than `maxLag` records left. Returns undefined if it has nowhere. */
+export async function explainLag(
+  cluster: DirectCluster,
+  groupId: string,
+  maxLag: bigint,
+  only: string | undefined,
+): Promise<string | undefined> {
+  const { group, offsets } = await describeGroupWithLag(cluster, groupId);
+  // During a rebalance, the members show no partitions. So the topics without a commit are unknown.
+  if (only === undefined && group.state !== 'Stable' && group.state !== 'Empty') return `state ${group.state}`;
+  const known = offsets.filter(({ topic }) => only === undefined || topic === only);
+  if (known.length === 0) return 'no committed offsets';
+  const others = await lagOf(
+    cluster,
+    otherPartitions(cluster, known).map((partition) => ({ ...partition, offset: null })),
+  );
+  const all = [...known, ...others.map((partition) => ({ ...partition, currentOffset: null }))];
+  // Without a commit, or with one from before a reset, the lag counts from the first record that still exists.
+  const fromStart = all.filter(({ currentOffset, logStartOffset }) => (currentOffset ?? -1n) < (logStartOffset ?? 0n));
+  const recounted = await lagOf(
+    cluster,
+    fromStart.map(({ topic, partition, logStartOffset }) => ({ topic, partition, offset: logStartOffset })),
+  );
+  const lags = new Map([...all, ...recounted].map((each) => [nameOf(each), each.lag]));
+  const behind = all.filter((each) => (lags.get(nameOf(each)) ?? maxLag + 1n) > maxLag);
+  return (
+    behind.map((each) => `${nameOf(each)} at ${each.currentOffset ?? 'no offset'} of ${each.logEndOffset ?? 'unknown'}`).join(', ') ||
+    undefined
+  );
+}
+
+/** The remaining partitions of the same topics. */
+function otherPartitions({ image }: DirectCluster, given: readonly TopicPartition[]): TopicPartition[] {
+  const names = new Set(given.map(nameOf));
+  return [...new Set(given.map(({ topic }) => topic))]
+    .flatMap((topic) => image.topics.byName(topic)?.partitions.map((_, partition) => ({ topic, partition })) ?? [])
+    .filter((partition) => !names.has(nameOf(partition)));
+}

@@ -1,0 +1,63 @@
+import { type DescribedGroup, deleteGroup, describeGroupsOf, type GroupMember, listReachableGroups, sendToCoordinator } from '#client';
+import { ignoreError } from '#platform';
+import { consumerGroupHeartbeat } from '#protocol/apis/consumer-group-heartbeat.ts';
+import { leaveGroup } from '#protocol/apis/leave-group.ts';
+import { shareGroupHeartbeat } from '#protocol/apis/share-group-heartbeat.ts';
+import { streamsGroupHeartbeat } from '#protocol/apis/streams-group-heartbeat.ts';
+import type { ClientActivity } from './client-activity.ts';
+import type { DirectCluster } from './direct-cluster.ts';
+import { retryUntil } from './wait-until.ts';
+
+/** Describes the groups of all coordinators that answer. @throws KafkaError, NetworkError */
+export async function describeAllGroups(cluster: DirectCluster): Promise<DescribedGroup[]> {
+  const byCoordinator = Map.groupBy(await listReachableGroups(cluster), ({ coordinator }) => coordinator);
+  return (await Promise.all([...byCoordinator].map(([id, groups]) => describeGroupsOf(cluster, id, groups)))).flat();
+}
+
+/**
+ * Removes the members whose clients are gone, and deletes the groups without other members.
+ * @returns the remaining members
+ */
+export function resetGroups(cluster: DirectCluster, clients: ClientActivity): Promise<GroupMember[]> {
+  clients.onNewMember.clear();
+  return retryUntil(cluster.clock, 'deleting unused groups', async () => {
+    const groups = await describeAllGroups(cluster);
+    return { found: (await Promise.all(groups.map((group) => resetGroup(cluster, clients, group)))).flat() };
+  });
+}
+
+async function resetGroup(cluster: DirectCluster, clients: ClientActivity, group: DescribedGroup): Promise<GroupMember[]> {
+  const { groupId } = group;
+  const presenceOf = ({ memberId }: GroupMember) => clients.presenceOf(groupId, memberId);
+  const { connected = [], lost = [], gone = [] } = Object.groupBy(group.members, presenceOf);
+  await removeMembers(cluster, group, gone);
+  if (connected.length + lost.length === 0) await deleteGroup(cluster, groupId);
+  // A lost member may come back. But if the next test starts its own consumer, that must not wait for the session timeout.
+  const removeLost = () =>
+    removeMembers(
+      cluster,
+      group,
+      lost.filter((member) => presenceOf(member) !== 'connected'),
+    );
+  // After a failure, the session timeout still removes them.
+  if (lost.length > 0) clients.onNewMember.set(groupId, () => void removeLost().catch(ignoreError));
+  return [...connected, ...lost];
+}
+
+/** Leaves the group on behalf of these members. An error in a response means that the member has left already. */
+async function removeMembers(cluster: DirectCluster, { groupId, type }: DescribedGroup, members: readonly GroupMember[]): Promise<void> {
+  for (const { memberId } of members) {
+    const heartbeat = { groupId, memberId, memberEpoch: -1 };
+    if (type === 'share') await sendToCoordinator(cluster, groupId, shareGroupHeartbeat, heartbeat, (response) => response);
+    else if (type === 'streams')
+      await sendToCoordinator(
+        cluster,
+        groupId,
+        streamsGroupHeartbeat,
+        { ...heartbeat, endpointInformationEpoch: 0 },
+        (response) => response,
+      );
+    else if (type === 'consumer') await sendToCoordinator(cluster, groupId, consumerGroupHeartbeat, heartbeat, (response) => response);
+    else await sendToCoordinator(cluster, groupId, leaveGroup, { groupId, members: [{ memberId }] }, (response) => response);
+  }
+}

@@ -1,0 +1,250 @@
+/** Consumers with default settings, across waits and resets. */
+
+import { type Consumer, Kafka, logLevel } from 'kafkajs';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { NodeClock, NodeNetwork, SystemRandom, silentLogger } from '#platform';
+import type { Api, RequestInput } from '#protocol';
+import { consumerGroupHeartbeat } from '#protocol/apis/consumer-group-heartbeat.ts';
+import { fetch as fetchApi } from '#protocol/apis/fetch.ts';
+import { joinGroup } from '#protocol/apis/join-group.ts';
+import { metadata } from '#protocol/apis/metadata.ts';
+import { shareGroupHeartbeat } from '#protocol/apis/share-group-heartbeat.ts';
+import { BrokerClient } from '#transport';
+import { type KafkaCluster, startCluster } from './index.ts';
+
+describe.each([1, 3])('with %i brokers', (brokers) => {
+  let cluster: KafkaCluster;
+  let kafka: Kafka;
+  const clients: Pick<Consumer, 'disconnect'>[] = [];
+
+  beforeAll(async () => {
+    const prices = { configs: { 'cleanup.policy': 'compact' }, records: [{ key: 'tea', value: '3' }] };
+    cluster = await startCluster({ brokers, topics: { orders: 3, bills: 1, prices } });
+    kafka = new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING });
+  });
+  afterEach(async () => {
+    await Promise.all(clients.splice(0).map((client) => client.disconnect()));
+    await cluster.reset();
+  });
+  afterAll(() => cluster.close());
+
+  async function consume(groupId: string, topic: string, handle = async () => {}) {
+    const seen: string[] = [];
+    const consumer = kafka.consumer({ groupId });
+    clients.push(consumer);
+    await consumer.subscribe({ topic });
+    await consumer.run({
+      eachMessage: async ({ message }) => {
+        seen.push(String(message.value));
+        await handle();
+      },
+    });
+    await cluster.waitFor.group(groupId, 'stable');
+    return { seen, consumer };
+  }
+
+  const get = async (path: string) => (await fetch(`${cluster.httpUrl}/v1/${path}`)).json() as Promise<Record<string, unknown>>;
+  const valuesOf = async (topic: string) => (await cluster.records(topic)).map(({ value }) => value);
+
+  test('after the wait for a group, the next record reaches it, also if another group with the same client id reads the topic', async () => {
+    cluster.inject({ api: 'ListOffsets', delayMs: 100 });
+    const groups = { billing: await consume('billing', 'orders'), shipping: await consume('shipping', 'orders') };
+
+    await cluster.produce('orders', ['a', 'b', 'c']);
+
+    for (const [groupId, { seen }] of Object.entries(groups)) {
+      await cluster.waitFor.lag(groupId, 0);
+      expect(seen.sort()).toEqual(['a', 'b', 'c']);
+    }
+  });
+
+  test('the wait for the lag includes the partitions in which a stopped group has never committed', async () => {
+    const { consumer } = await consume('billing', 'orders');
+    await cluster.produce('orders', { value: 'a', partition: 0 });
+    await cluster.waitFor.lag('billing', 0);
+    await consumer.disconnect();
+
+    await cluster.produce('orders', { value: 'b', partition: 1 });
+
+    await expect(cluster.waitFor.lag('billing', 0, { timeout: 20 })).rejects.toThrow('orders-1 at no offset of 1');
+  });
+
+  test('a reset keeps the member, the id and the offsets of a topic in use, and other topics start at 0', async () => {
+    const { seen } = await consume('billing', 'bills');
+    const before = [await cluster.waitFor.group('billing', 'stable'), (await get('topics/bills'))['id']];
+    for (const topic of ['bills', 'orders']) await cluster.produce(topic, { value: 'old', partition: 0 });
+    await cluster.waitFor.lag('billing', 0);
+
+    await cluster.reset();
+
+    expect([await cluster.waitFor.group('billing', 'stable'), (await get('topics/bills'))['id']]).toEqual(before);
+    expect(await cluster.produce('bills', 'new')).toMatchObject([{ offset: 1n }]);
+    expect(await cluster.produce('orders', { value: 'new', partition: 0 })).toMatchObject([{ offset: 0n }]);
+    await cluster.waitFor.lag('billing', 0);
+    expect([seen, await valuesOf('bills')]).toEqual([['old', 'new'], ['new']]);
+  });
+
+  test('a consumer that is behind at a reset skips the deleted records, and gets the new ones', async () => {
+    const blocked = Promise.withResolvers<void>();
+    const { seen } = await consume('billing', 'bills', () => blocked.promise);
+    await cluster.produce('bills', 'in progress');
+    await expect.poll(() => seen).toHaveLength(1);
+    await cluster.produce('bills', ['unread', 'unread']);
+
+    await cluster.reset();
+    await cluster.waitFor.lag('billing', 0);
+    await cluster.produce('bills', 'new');
+    blocked.resolve();
+
+    await cluster.waitFor.lag('billing', 0);
+    expect(seen).toEqual(['in progress', 'new']);
+  });
+
+  test('a compacted topic in use has only its seed records and its declared configs after a reset', async () => {
+    await consume('pricing', 'prices');
+    const admin = kafka.admin();
+    clients.push(admin);
+    await admin.alterConfigs({
+      validateOnly: false,
+      resources: [{ type: 2, name: 'prices', configEntries: [{ name: 'max.message.bytes', value: '10' }] }],
+    });
+    await cluster.reset();
+    await cluster.produce('prices', { key: 'coffee', value: '4' });
+
+    await cluster.reset();
+
+    expect(await valuesOf('prices')).toEqual(['3']);
+    await expect(cluster.produce('prices', 'no key')).rejects.toMatchObject({ errorName: 'INVALID_RECORD' });
+  });
+
+  test('a reset keeps the topics that an application has created before it started, and a test may create them again', async () => {
+    const admin = kafka.admin();
+    clients.push(admin);
+    await admin.createTopics({ topics: [{ topic: 'dead-letters', numPartitions: 2 }] });
+    await consume('billing', 'bills');
+    await admin.createTopics({ topics: [{ topic: 'of-the-test' }] });
+
+    await cluster.reset();
+
+    expect((await admin.listTopics()).filter((name) => name.includes('-'))).toEqual(['dead-letters']);
+    await cluster.createTopics({ 'dead-letters': 2 });
+  });
+
+  test('after the application has stopped, a reset deletes its group, and its topics start at 0', async () => {
+    const { consumer } = await consume('billing', 'bills');
+    await cluster.produce('bills', 'old');
+    await consumer.disconnect();
+
+    await cluster.reset();
+
+    expect(await get('groups/billing')).toMatchObject({ status: 404 });
+    expect(await cluster.produce('bills', 'new')).toMatchObject([{ offset: 0n }]);
+  });
+
+  test('the report names the wait, the records, the group, its position and the errors of clients', async () => {
+    await cluster.produce('bills', 'too early');
+    cluster.inject({ api: 'FindCoordinator', error: 'COORDINATOR_NOT_AVAILABLE', times: 1 });
+    await consume('billing', 'bills');
+    const waiting = cluster.records('auto-created', { n: 1 });
+
+    await expect
+      .poll(() => cluster.report())
+      .toBe(`State of the Kafka cluster:
+  still waiting for the records of topic auto-created: topic auto-created does not exist
+  topic bills: 1 record
+  topic prices: 1 record
+  topic orders: 0 records
+  group billing: Stable, 1 member (kafkajs), committed nothing
+  client kafkajs fetched bills-0 at offset 1
+  client kafkajs got COORDINATOR_NOT_AVAILABLE for FindCoordinator`);
+
+    await cluster.createTopics({ 'auto-created': { records: ['a'] } });
+    expect(JSON.parse(JSON.stringify(await waiting))).toMatchObject([{ offset: '0', value: 'a' }]);
+  });
+});
+
+/** A client that sends single requests, and leaves no group when it closes. */
+function connect({ ports }: KafkaCluster) {
+  const client = new BrokerClient({
+    network: new NodeNetwork(),
+    clock: new NodeClock(),
+    random: new SystemRandom(),
+    log: silentLogger,
+    clientId: 'raw',
+  });
+  const send = <A extends Api>(api: A, request: RequestInput<A>) => client.send({ host: '127.0.0.1', port: ports[0]! }, api, request);
+  return { send, [Symbol.dispose]: () => client.close() };
+}
+
+const joining = { memberId: 'AAAAAAAAAAAAAAAAAAAAAQ', memberEpoch: 0, subscribedTopicNames: ['orders'] };
+const joinStatic = (groupInstanceId: string) => ({
+  groupId: 'classic',
+  memberId: '',
+  groupInstanceId,
+  sessionTimeoutMs: 300_000,
+  rebalanceTimeoutMs: 300_000,
+  protocolType: 'test',
+  protocols: [{ name: 'any', metadata: Buffer.alloc(0) }],
+});
+
+test('a reset deletes the groups of a client that has crashed, in every protocol', async () => {
+  await using cluster = await startCluster({ topics: ['orders'] });
+  {
+    using client = connect(cluster);
+    await client.send(joinGroup, joinStatic('a'));
+    await client.send(consumerGroupHeartbeat, { groupId: 'consumer', ...joining, rebalanceTimeoutMs: 1000, topicPartitions: [] });
+    await client.send(shareGroupHeartbeat, { groupId: 'share', ...joining });
+    await cluster.reset();
+    expect((await cluster.report()).match(/1 member/g)).toHaveLength(3);
+  }
+
+  await cluster.reset();
+
+  expect(await cluster.report()).toContain('no consumer group');
+});
+
+test('a member that a fault has disconnected survives a reset, but does not block a new member', async () => {
+  await using cluster = await startCluster();
+  using old = connect(cluster);
+  await old.send(joinGroup, joinStatic('a'));
+  cluster.inject({ api: 'JoinGroup', drop: true });
+  await expect(old.send(joinGroup, joinStatic('a'))).rejects.toThrow();
+
+  await cluster.reset();
+
+  expect(await cluster.report()).toContain('1 member');
+  using next = connect(cluster);
+  expect((await next.send(joinGroup, joinStatic('b'))).members).toMatchObject([{ groupInstanceId: 'b' }]);
+});
+
+test.each<{ minBytes: number; config: Record<string, boolean>; isEarly: boolean }>([
+  { minBytes: 1, config: {}, isEarly: true },
+  { minBytes: 2, config: {}, isEarly: false },
+  { minBytes: 1, config: { 'test.timing.enable': false }, isEarly: false },
+])('an empty fetch for $minBytes bytes with $config ends early: $isEarly', async ({ minBytes, config, isEarly }) => {
+  await using cluster = await startCluster({ topics: ['orders'], config });
+  using client = connect(cluster);
+  const topicId = (await client.send(metadata, { topics: [{ name: 'orders' }] })).topics[0]!.topicId;
+  const topics = [{ topicId, partitions: [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1000 }] }];
+  const maxWaitMs = isEarly ? 3_600_000 : 200;
+  const startedAt = performance.now();
+
+  await client.send(fetchApi, { maxWaitMs, minBytes, topics });
+
+  expect(performance.now() - startedAt < maxWaitMs - 10).toBe(isEarly);
+});
+
+test('a fetch that waits for more bytes during a reset returns no record of the earlier test', async () => {
+  await using cluster = await startCluster({ topics: ['orders'] });
+  using client = connect(cluster);
+  await cluster.produce('orders', 'earlier');
+  const topicId = (await client.send(metadata, { topics: [{ name: 'orders' }] })).topics[0]!.topicId;
+  const topics = [{ topicId, partitions: [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 10_000 }] }];
+  const fetching = client.send(fetchApi, { maxWaitMs: 60_000, minBytes: 1000, topics });
+  await expect.poll(() => cluster.requests({ api: 'Fetch' })).toHaveLength(1);
+
+  await cluster.reset();
+  await cluster.produce('orders', 'later'.repeat(200));
+
+  expect(String((await fetching).responses[0]!.partitions[0]!.records).match(/earlier|later/)![0]).toBe('later');
+});
