@@ -70,10 +70,9 @@ const realTimers: Record<string, [file: string, name: string]> = {
     ),
   ),
   ...Object.fromEntries(
-    ['AbortController', 'AbortSignal', 'TextDecoder', 'TextEncoder', 'crypto', 'structuredClone'].map((name) => [
-      name,
-      [realGlobalsFile, name],
-    ]),
+    ['AbortController', 'AbortSignal', 'ArrayBuffer', 'Uint8Array', 'TextDecoder', 'TextEncoder', 'crypto', 'structuredClone'].map(
+      (name) => [name, [realGlobalsFile, name]],
+    ),
   ),
   'process.nextTick': [realTimersFile, 'nextTick'],
   'process.hrtime': [realTimersFile, 'hrtime'],

@@ -10,7 +10,7 @@ test('a kafkajs consumer reads what a kafkajs producer wrote', async () => {
   await producer.send({ topic: 'orders', messages: [{ value: 'paid' }] });
   await producer.disconnect();
 
-  const consumer = kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 100 });
+  const consumer = kafka.consumer({ groupId: 'billing' });
   await consumer.connect();
   await consumer.subscribe({ topic: 'orders', fromBeginning: true });
   const value = await new Promise((resolve) => consumer.run({ eachMessage: async ({ message }) => resolve(message.value.toString()) }));

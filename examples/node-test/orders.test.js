@@ -13,7 +13,7 @@ test('a kafkajs consumer reads what a kafkajs producer wrote', async () => {
   await producer.send({ topic: 'orders', messages: [{ key: 'a', value: 'paid' }] });
   await producer.disconnect();
 
-  const consumer = kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 100 });
+  const consumer = kafka.consumer({ groupId: 'billing' });
   const read = [];
   await consumer.connect();
   await consumer.subscribe({ topic: 'orders', fromBeginning: true });

@@ -1,5 +1,5 @@
 import type { AclOptions, Description, Schemas, Topics } from '#init';
-import { type ClusterClock, NodeDisk } from '#platform';
+import type { ClusterClock } from '#platform';
 import { applySetUp, untilSameMetadata } from './apply-set-up.ts';
 import { checkMethods } from './arguments/check-methods.ts';
 import { clusterMethods } from './arguments/methods.ts';
@@ -22,6 +22,7 @@ import { type ClientMechanism, type ClientSettings, createClientSettings } from 
 import type { ClusterSecurity } from './security/cluster-security.ts';
 import { removeOtherAcls } from './security/restore-access.ts';
 import { type DataDirectory, type SnapshotManifest, writeSnapshot } from './snapshot.ts';
+import type { TemporaryDirectory } from './temporary-directory.ts';
 import { createTopics, deleteTopics, replaceTopics } from './topics.ts';
 import { WaitFor } from './wait-for.ts';
 import { forgetPendingWaits } from './wait-until.ts';
@@ -39,7 +40,7 @@ export interface ClusterParts extends ResetParts {
   /** Keeps the Node process alive until `close` or `unref` is called. */
   readonly processKeepAlive: { ref(): void; unref(): void; close(): void };
   /** The temporary directory to remove when the cluster is closed. */
-  readonly temporaryDirectory: string | undefined;
+  readonly temporaryDirectory: TemporaryDirectory | undefined;
 }
 
 const retryTimeoutMs = 10_000;
@@ -308,7 +309,7 @@ export class KafkaCluster implements AsyncDisposable {
       for (const broker of brokers) broker.heal();
       if (isPersistent) await Promise.allSettled(brokers.map((broker) => broker.stop()));
       await Promise.all(brokers.map((broker) => broker.kill()));
-      if (temporaryDirectory !== undefined) new NodeDisk().removeDirectory(temporaryDirectory);
+      temporaryDirectory?.remove();
     } finally {
       this.#parts.clock.close();
       anchor.close();

@@ -1,4 +1,4 @@
-import { hostname, networkInterfaces, tmpdir } from 'node:os';
+import { hostname, networkInterfaces } from 'node:os';
 import type { Description } from '#init';
 import { parseSetting } from '#notation';
 import {
@@ -37,6 +37,7 @@ import { ClusterSecurity } from './security/cluster-security.ts';
 import { removeOtherAccess } from './security/restore-access.ts';
 import { checkRestoredData } from './security/secure-backup.ts';
 import { readManifest, restoreBroker, type SnapshotManifest } from './snapshot.ts';
+import { TemporaryDirectory } from './temporary-directory.ts';
 import { warn } from './warn.ts';
 
 const defaultHost = '127.0.0.1';
@@ -167,7 +168,8 @@ function createBrokers(
   const isWildcard = wildcardHosts.includes(listenHost);
   const host = isWildcard ? defaultHost : listenHost;
   const random: Random = seed === undefined ? new SystemRandom() : new SeededRandom(seed);
-  const { directory, temporaryDirectory } = chooseDirectory(options, new SystemRandom());
+  const temporaryDirectory = options.storage === 'disk' && options.directory === undefined ? new TemporaryDirectory() : undefined;
+  const directory = options.directory ?? temporaryDirectory?.path;
   const ids = manifest?.brokers.map(({ id }) => id) ?? ports.map((_, index) => index + 1);
   const ownProperties = new Map(Object.entries(config).map(([name, value]) => [name, parseSetting(name, String(value)).value]));
   const properties = new Map([...testClusterSettings(ids.length), ...(security?.brokerSettings() ?? []), ...ownProperties]);
@@ -250,16 +252,6 @@ function createAddressMap(
     ids.flatMap((id, index) => otherAddresses(id).map((address) => [`${address.host}:${address.port}`, addresses[index]!])),
   );
   return (address) => currentAddresses.get(`${address.host}:${address.port}`) ?? address;
-}
-
-function chooseDirectory(
-  { storage, directory }: ClusterOptions,
-  random: Random,
-): { directory: string | undefined; temporaryDirectory: string | undefined } {
-  if (directory !== undefined) return { directory, temporaryDirectory: undefined };
-  if (storage !== 'disk') return { directory: undefined, temporaryDirectory: undefined };
-  const temporaryDirectory = `${tmpdir()}/kafka-lite-cluster-${random.uuid()}`;
-  return { directory: temporaryDirectory, temporaryDirectory };
 }
 
 /**

@@ -1,7 +1,6 @@
 /** Clusters for Vitest: one for a whole run as its `globalSetup`, or one per test file with {@link useCluster}. */
 import './check-node.ts';
 import { afterAll, beforeAll, beforeEach } from 'vitest';
-import type { TestProject } from 'vitest/node';
 import { type ClusterInformation, clientEnvironment, toClusterInformation } from './cluster-information.ts';
 import type { KafkaCluster } from './kafka-cluster.ts';
 import type { ClusterOptions } from './options.ts';
@@ -15,6 +14,12 @@ declare module 'vitest' {
   }
 }
 
+/** The argument of a global setup. Vitest 2 has another type for it, and cannot announce a new run in watch mode. */
+interface TestProject {
+  provide(key: 'kafkaLite', value: ClusterInformation): void;
+  onTestsRerun?(action: () => Promise<void>): void;
+}
+
 /**
  * Creates a global setup for Vitest that starts a cluster with these options. Put `export default globalSetup({ brokers: 3 })` in a file
  * and use it as `globalSetup`. Tests find the cluster with `inject('kafkaLite')` or in KAFKA_BROKERS. In watch mode the cluster is reset
@@ -25,7 +30,7 @@ export function globalSetup(options: ClusterOptions = {}): (project: TestProject
     const cluster = await startCluster(options);
     project.provide('kafkaLite', toClusterInformation(cluster));
     Object.assign(process.env, clientEnvironment(cluster));
-    project.onTestsRerun(() => cluster.reset());
+    project.onTestsRerun?.(() => cluster.reset());
     return () => cluster.close();
   };
 }

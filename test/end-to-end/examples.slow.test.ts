@@ -28,11 +28,11 @@ beforeAll(() => {
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
 /** The code snippets in the user documentation. Each is a complete program or test file. */
-function snippets(kind: '' | ' vitest'): string[] {
+function snippets(kind: '' | ' vitest' | ' module'): string[] {
   const pages = ['README.md', 'docs/getting-started.md', 'docs/embedding.md']
     .map((page) => readFileSync(join(root, page), 'utf8'))
     .join('\n');
-  return [...pages.matchAll(/```ts( vitest)?\n(.*?)```/gs)].filter(([, found = '']) => found === kind).map(([, , code]) => code!);
+  return [...pages.matchAll(/```ts( vitest| module)?\n(.*?)```/gs)].filter(([, found = '']) => found === kind).map(([, , code]) => code!);
 }
 
 /** The JSON report of a Vitest run. */
@@ -63,6 +63,8 @@ test('the example for Vitest and all documented tests pass, and tests that injec
 
   const [cwd, outputFile] = [copyExample('vitest'), join(scratch, 'vitest.json')];
 
+  // The first line of a module is a comment with the name of its file.
+  for (const code of snippets(' module')) writeFileSync(join(cwd, /^\/\/ (\S+)/.exec(code)![1]!), code);
   const shown = snippets(' vitest');
   for (const [index, code] of shown.entries()) writeFileSync(join(cwd, `shown-${index}.test.ts`), code);
 

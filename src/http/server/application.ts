@@ -39,6 +39,8 @@ export async function buildApplication(
   // RequestBody reads the body later. JSON routes ignore the Content-Type, because curl -d sends application/x-www-form-urlencoded.
   application.removeAllContentTypeParsers();
   application.addContentTypeParser('*', (_request, _stream, done) => done(null));
+  // Under jsdom, Fastify does not recognize a Buffer, unless it was bundled with the real globals.
+  application.setReplySerializer((payload) => (Buffer.isBuffer(payload) ? (payload as never) : JSON.stringify(payload)));
   addRequestHooks(application, options, apiOfUrl);
   if (process.env['CHECK_HTTP_RESPONSES'] !== undefined) checkResponses(application);
   application.setErrorHandler((error: Error, request, reply) => {

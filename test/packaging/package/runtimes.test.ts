@@ -111,6 +111,7 @@ describe('test runners', { timeout: 220_000 }, () => {
     ['Jest with jsdom', 'Node 24', jest({ testEnvironment: 'jsdom' }), {}, /Tests: +3 passed, 3 total/],
     ['Vitest with fake timers', 'Node 24', vitest('vitest.mjs', 'threads'), {}, /Tests +5 passed \(5\)/],
     ['Vitest with fake timers before the import', 'Node 26', vitest('timers', 'threads'), beforeImport, /Tests +2 passed \(2\)/],
+    ['Vitest with jsdom', 'Node 24', [...vitest('vitest.mjs', 'threads'), '--environment=jsdom'], {}, /Tests +5 passed \(5\)/],
     ['node:test with fake timers and subtests', 'Node 24', nodeTest('timers.node.mjs', 'subtests.node.mjs'), {}, /# pass 8\n/],
     ['bun test with fake timers', 'Bun', ['test', './timers.bun.mjs'], {}, /\b1 pass/],
     // The package then needs internals of Node, so all versions run this.
@@ -127,6 +128,19 @@ describe('test runners', { timeout: 220_000 }, () => {
     expect(stdout + stderr).toMatch(summary);
     expect(code).toBe(0);
   });
+});
+
+test('the package installs beside Vitest 2, and the documented example passes there', { timeout: 400_000 }, async () => {
+  const cwd = mkdtempSync(join(project, 'vitest-2-'));
+  cpSync(join(root, 'examples', 'vitest'), cwd, { recursive: true });
+  const manifest = JSON.parse(readFileSync(join(cwd, 'package.json'), 'utf8')) as { devDependencies: object };
+  Object.assign(manifest.devDependencies, { 'kafka-lite-cluster': `file:${inject('tarball')}`, vitest: '2.1.9' });
+  writeFileSync(join(cwd, 'package.json'), JSON.stringify(manifest));
+  await runSuccessfully('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund'], { cwd, timeoutMs: 300_000 });
+
+  const printed = await runSuccessfully(process.execPath, [join('node_modules', 'vitest', 'vitest.mjs'), 'run'], { cwd, env });
+
+  expect(printed).toMatch(/v2\.1\.9.*Tests +\d+ passed/s);
 });
 
 describe('a program that esbuild has bundled', { timeout: 120_000 }, () => {

@@ -15,6 +15,7 @@ async function useEverything(cluster) {
   assert.ok(records[0].timestamp > 1_700_000_000_000, 'the brokers use the real date');
   await assert.rejects(cluster.records('orders', { n: 3, timeout: 20 }), /timed out after 20 ms/);
   assert.equal((await httpGet(`${cluster.httpUrl}/v1/topics/orders/records?from=earliest`)).records.length, 2);
+  assert.equal(JSON.stringify(await httpGet(`${cluster.schemaRegistryUrl}/subjects`)), '[]');
   const leader = await cluster.waitFor.leader('orders');
   await cluster.broker(leader).stop();
   await cluster.waitFor.leader('orders', { not: leader });
