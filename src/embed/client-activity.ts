@@ -85,6 +85,7 @@ export class ClientActivity {
     if (request !== undefined) this.#noteMember(client, api, request);
     const noteResponse = (response: Awaited<Outcome>) => {
       this.#noteErrors(client, api, response);
+      if (response === 'close' && !client.connection.isClosedByClient) client.lostAt ??= this.#clock.monotonic();
       if (request !== undefined && typeof response === 'object') this.#noteMember(client, api, request, response as GroupMessage);
     };
     if (outcome instanceof Promise) outcome.then(noteResponse, () => {});
