@@ -3,15 +3,16 @@ from __future__ import annotations
 import json
 import os
 import ssl
+import sys
 import time
 from collections.abc import Iterable, Mapping, Sequence
-from contextlib import closing
+from contextlib import AbstractContextManager, ExitStack, closing
 from dataclasses import replace
 from http.client import HTTPConnection, HTTPSConnection
-from typing import TYPE_CHECKING, Any, TypedDict, Union
+from typing import TYPE_CHECKING, Any, Literal, TypedDict, Union
 from urllib.parse import quote
 
-from ._errors import ClusterError
+from ._errors import ClusterError, timeout_error
 from ._program import ClusterProcess
 from ._records import Position, Record, decode_record, encode, encode_value, names_schema
 
@@ -27,6 +28,7 @@ Schemas = Mapping[str, Union[_Schema, Sequence[_Schema]]]
 
 _HTTP_TIMEOUT_SECONDS = 60
 _MAX_WAIT_MS = 10_000
+_TOPIC_POLL_SECONDS = 0.01
 
 
 class ClusterOptions(TypedDict, total=False):
@@ -57,7 +59,8 @@ class ClusterOptions(TypedDict, total=False):
 class KafkaCluster:
     """A Kafka cluster in a child process: `with KafkaCluster(topics=["orders"]) as kafka: ...`.
 
-    Methods raise ClusterError with the broker's message.
+    Methods raise ClusterError with the broker's message. They block, so with asyncio, wait in a thread:
+    `await asyncio.to_thread(kafka.wait_for_group, "billing")`.
     """
 
     def __init__(self, **options: Unpack[ClusterOptions]) -> None:
@@ -71,8 +74,14 @@ class KafkaCluster:
     def __enter__(self) -> Self:
         return self.start()
 
-    def __exit__(self, *_: object) -> None:
-        self.close()
+    def __exit__(self, _type: object, error: BaseException | None, _traceback: object) -> None:
+        try:
+            # Add the report now, because pytest sees the failure only after the cluster has closed.
+            is_failure = not isinstance(error, (KeyboardInterrupt, SystemExit, GeneratorExit))
+            if sys.version_info >= (3, 11) and error is not None and is_failure:
+                error.add_note(self.report())
+        finally:
+            self.close()
 
     def start(self) -> Self:
         """Starts the cluster. Returns when clients can use all brokers, topics and groups."""
@@ -119,6 +128,7 @@ class KafkaCluster:
     def reset(self, topics: Topics = (), schemas: Schemas | None = None) -> None:
         """Restores the state after the start: restarts brokers, and deletes other topics, schemas, records and groups.
 
+        Running applications keep their groups. Their topics are only emptied, so the offsets there continue.
         `topics` and `schemas` exist in addition, until the next reset. They replace initial ones with the same names.
         """
         self._running().call("reset", topics=topics, schemas=schemas or {})
@@ -156,11 +166,10 @@ class KafkaCluster:
         `timestamp` is in milliseconds since 1970.
         """
         pairs = headers.items() if isinstance(headers, Mapping) else headers
-        optional = {"key": encode(key), "partition": partition, "timestamp": timestamp}
         record = {
             "value": encode_value(value),
             "headers": [[name, encode(data)] for name, data in pairs],
-            **{name: data for name, data in optional.items() if data is not None},
+            **_without_none(key=encode(key), partition=partition, timestamp=timestamp),
         }
         result = self.request("POST", _records_path(topic), record, user=user)
         return Position(result["partition"], int(result["offset"]))
@@ -168,14 +177,24 @@ class KafkaCluster:
     def records(self, topic: str, *, at_least: int = 0, timeout: float = 10, user: str | None = None) -> list[Record]:
         """Returns all committed records of a topic, sorted by partition and offset. Does not join a group.
 
-        Waits until there are `at_least` records. Raises TimeoutError after `timeout` seconds.
+        Waits until there are `at_least` records, even if the topic does not exist yet.
+        Raises TimeoutError after `timeout` seconds.
         """
         deadline = time.monotonic() + timeout
         path = f"{_records_path(topic)}?value=base64&limit=10000"
         records: list[Record] = []
         wait_ms = 0
         while True:
-            page = self.request("GET", f"{path}&wait={wait_ms}ms", user=user)
+            try:
+                page = self.request("GET", f"{path}&wait={wait_ms}ms", user=user)
+            except ClusterError as error:
+                # The application may be about to create the topic with its first record.
+                if at_least == 0 or error.code != "UNKNOWN_TOPIC_OR_PARTITION":
+                    raise
+                if time.monotonic() >= deadline:
+                    raise timeout_error(f"Topic {topic} does not exist after {timeout} s.", "records") from None
+                time.sleep(_TOPIC_POLL_SECONDS)
+                continue
             records += map(decode_record, page["records"])
             path = page["next"].replace(f"&wait={wait_ms}ms", "")
             is_complete = len(records) >= at_least
@@ -184,8 +203,68 @@ class KafkaCluster:
                 return sorted(records, key=lambda record: (record.partition, record.offset))
             remaining_ms = int((deadline - time.monotonic()) * 1000)
             if remaining_ms <= 0 and (page["atEnd"] or not page["records"]):
-                raise TimeoutError(f"Found {len(records)} of {at_least} records in topic {topic} within {timeout} s.")
+                message = f"Found {len(records)} of {at_least} records in topic {topic} within {timeout} s."
+                raise timeout_error(message, "records")
             wait_ms = 0 if is_complete else max(0, min(remaining_ms, _MAX_WAIT_MS))
+
+    def wait_for_group(
+        self,
+        group: str,
+        state: Literal["stable", "empty"] = "stable",
+        *,
+        members: int | None = None,
+        timeout: float = 10,
+    ) -> None:
+        """Waits until the next record reaches a group ("stable"), or until the group has no members ("empty").
+
+        `members` also waits for this number of members. Raises TimeoutError after `timeout` seconds.
+        """
+        wait = _without_none(members=members, timeout=round(timeout * 1000))
+        self._wait("wait_for_group", "waitForGroup", group=group, state=state, wait=wait)
+
+    def wait_for_lag(self, group: str, lag: int = 0, *, topic: str | None = None, timeout: float = 10) -> None:
+        """Waits until a group has committed all but `lag` records in each partition of its topics, or of `topic`.
+
+        By default, clients commit every 5 s and when they close. Raises TimeoutError after `timeout` seconds.
+        """
+        wait = _without_none(topic=topic, timeout=round(timeout * 1000))
+        self._wait("wait_for_lag", "waitForLag", group=group, lag=lag, wait=wait)
+
+    def inject(
+        self,
+        *,
+        api: str | None = None,
+        error: str | None = None,
+        delay_ms: int | None = None,
+        drop: bool | Literal["response"] = False,
+        times: int | None = None,
+        broker: int | None = None,
+        topic: str | None = None,
+        client_id: str | None = None,
+    ) -> AbstractContextManager[object]:
+        """Injects a fault into the requests of Kafka clients: `inject(api="Produce", error="NOT_ENOUGH_REPLICAS")`.
+
+        `api`, `broker`, `topic` and `client_id` select the requests.
+        `drop=True` closes the connection instead of executing a request, and `drop="response"` after executing it.
+        The fault ends after `times` requests, at the end of its `with` block, or with the next reset.
+        """
+        effect = _without_none(error=error, delayMs=delay_ms, drop=drop, times=times)
+        selection = _without_none(api=api, broker=broker, topic=topic, clientId=client_id)
+        process = self._running()
+        injection = process.call("inject", fault={**effect, **selection})
+        removal = ExitStack()
+        removal.callback(process.call, "removeFault", injection=injection)
+        return removal
+
+    def report(self) -> str:
+        """Explains a failed test: records per topic, groups, and the errors that clients got since the last reset.
+
+        pytest prints it for each failure. If the cluster does not answer, the text gives the reason.
+        """
+        try:
+            return str(self._running().call("report"))
+        except ClusterError as error:
+            return str(error)
 
     def request(self, method: str, path: str, body: object = None, *, user: str | None = None) -> Any:
         """Calls the HTTP API, as in `request("GET", "/v1/groups")`. Sends and returns JSON. Never uses a proxy."""
@@ -205,6 +284,14 @@ class KafkaCluster:
         problem = result if isinstance(result, dict) else {}
         message = problem.get("detail") or problem.get("error") or f"HTTP status {response.status}: {result}"
         raise ClusterError(message, problem.get("code"))
+
+    def _wait(self, method: str, command: str, **arguments: object) -> None:
+        try:
+            self._running().call(command, **arguments)
+        except ClusterError as error:
+            if error.code != "TimeoutError":
+                raise
+            raise timeout_error(str(error), method) from None
 
     def _decode(self, topic: str, records: list[Record], user: str | None) -> list[Record]:
         """Adds the JSON of values with a schema. A response has either the bytes or the JSON, so this reads again."""
@@ -242,6 +329,10 @@ def _connect(address: str, ca: str | None) -> HTTPConnection:
     if ca is None:
         return HTTPConnection(address, timeout=_HTTP_TIMEOUT_SECONDS)
     return HTTPSConnection(address, timeout=_HTTP_TIMEOUT_SECONDS, context=ssl.create_default_context(cadata=ca))
+
+
+def _without_none(**values: object) -> dict[str, object]:
+    return {name: value for name, value in values.items() if value is not None}
 
 
 def _records_path(topic: str) -> str:

@@ -19,6 +19,7 @@ from ._errors import ClusterError
 from ._records import encode
 
 _CLOSE_TIMEOUT_SECONDS = 15
+_POLL_SECONDS = 0.005
 
 
 def program_command() -> list[str]:
@@ -31,7 +32,9 @@ class ClusterProcess:
     """The process `kafka-lite-cluster test-cluster`. It exits when its stdin closes, so also when Python is killed."""
 
     def __init__(self) -> None:
-        self._lock = threading.Lock()
+        self._writing = threading.Lock()
+        self._reading = threading.Lock()
+        self._responses: dict[int, Any] = {}
         self._last_id = 0
         # A pipe that nobody reads could block the process.
         self._stderr = tempfile.TemporaryFile()  # noqa: SIM115
@@ -50,20 +53,32 @@ class ClusterProcess:
         _processes.add(self)
 
     def call(self, command: str, **arguments: object) -> Any:
-        """Sends a request and waits for its result. Raises ClusterError."""
+        """Sends a request and waits for its result. Other threads can call meanwhile. Raises ClusterError."""
         if self._is_inherited:
             raise ClusterError(f"A forked process cannot control the cluster ({command}). Do that in its parent.")
-        with self._lock:
-            self._last_id += 1
-            self._send({"id": self._last_id, "command": command, **arguments})
-            for line in self._stdout:
-                # Skip the responses to interrupted calls, and the output of modules that NODE_OPTIONS loads.
-                if not line.startswith(b'{"id":%d,' % self._last_id):
-                    continue
-                response = json.loads(line)
-                if "error" in response:
-                    raise ClusterError(response["error"]["message"], response["error"]["code"])
-                return response["result"]
+        with self._writing:
+            request_id = self._last_id = self._last_id + 1
+            self._send({"id": request_id, "command": command, **arguments})
+        # One caller at a time reads for all. A thread for that would make fork() unsafe.
+        while request_id not in self._responses:
+            if self._reading.acquire(timeout=_POLL_SECONDS):
+                try:
+                    if request_id not in self._responses:
+                        self._read_response()
+                finally:
+                    self._reading.release()
+        response = self._responses.pop(request_id)
+        if "error" in response:
+            raise ClusterError(response["error"]["message"], response["error"]["code"])
+        return response["result"]
+
+    def _read_response(self) -> None:
+        line = self._stdout.readline()
+        # Skip the output of modules that NODE_OPTIONS loads.
+        if line.startswith(b'{"id":'):
+            response = json.loads(line)
+            self._responses[response["id"]] = response
+        elif not line:
             code = self._process.wait()
             self._stderr.seek(0)
             output = self._stderr.read().decode(errors="replace")

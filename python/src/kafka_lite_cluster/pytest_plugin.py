@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
 from typing import Any
 
 import pytest
@@ -23,6 +23,32 @@ def pytest_configure(config: pytest.Config) -> None:
         "kafka(topics=..., schemas=..., **options): add topics and schemas for this test. With other options of "
         "KafkaCluster, such as brokers=3, the test gets its own cluster.",
     )
+    config.pluginmanager.register(_FailureReporter())
+
+
+class _FailureReporter:
+    """Adds the report of a cluster to each failed test that uses it through any fixture."""
+
+    def __init__(self) -> None:
+        self._clusters: dict[pytest.FixtureDef[object], KafkaCluster] = {}
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_fixture_setup(self, fixturedef: pytest.FixtureDef[object]) -> Generator[None, Any, None]:
+        outcome = yield
+        if outcome.excinfo is None and isinstance(outcome.get_result(), KafkaCluster):
+            self._clusters[fixturedef] = outcome.get_result()
+
+    def pytest_fixture_post_finalizer(self, fixturedef: pytest.FixtureDef[object]) -> None:
+        self._clusters.pop(fixturedef, None)
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_runtest_makereport(self, item: pytest.Item) -> Generator[None, Any, None]:
+        """pytest calls this before the teardown, so the application is still in its group."""
+        report = (yield).get_result()
+        if report.failed:
+            names = getattr(item, "fixturenames", ())
+            used = dict.fromkeys(cluster for fixture, cluster in self._clusters.items() if fixture.argname in names)
+            report.sections += [("Kafka", cluster.report()) for cluster in used]
 
 
 @pytest.fixture(scope="session")
@@ -51,7 +77,10 @@ def kafka_cluster(kafka_options: ClusterOptions) -> Iterator[KafkaCluster]:
 
 @pytest.fixture
 def kafka(request: pytest.FixtureRequest, kafka_options: ClusterOptions) -> Iterator[KafkaCluster]:
-    """A Kafka cluster without the records, topics, schemas, groups and stopped brokers of earlier tests."""
+    """A Kafka cluster without the records, topics, schemas, groups and stopped brokers of earlier tests.
+
+    Applications that are still running keep their groups, and the offsets in their topics continue.
+    """
     marked: dict[str, Any] = {}
     # The marker of a test overrides the same arguments in the markers of its class and module.
     for marker in request.node.iter_markers("kafka"):

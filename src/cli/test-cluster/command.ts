@@ -18,6 +18,11 @@ Requests:
   {"command":"createTopics","topics":{"bills":1}}
   {"command":"clientSettings","user":"alice"}                        get the login and the CA for clients, with the option security
   {"command":"stopBroker","broker":2}                                also killBroker and startBroker
+  {"command":"inject","fault":{"api":"Produce","drop":true}}         inject a fault, and get its number
+  {"command":"removeFault","injection":0}
+  {"command":"waitForGroup","group":"billing","state":"stable"}      wait while later requests run; "wait" has the options of waitFor
+  {"command":"waitForLag","group":"billing","lag":0}
+  {"command":"report"}                                               describe the cluster, for a failed test
   {"command":"close"}                                                stop the cluster and exit, without a response
 ${exitCodesHelp({ 0: 'stdin was closed, or the request was close', 3: null, 4: null })}`,
     )

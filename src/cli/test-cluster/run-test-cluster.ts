@@ -1,5 +1,14 @@
 import { createInterface } from 'node:readline';
-import { type ClientSettings, type ClusterOptions, type KafkaCluster, KafkaError, type Schemas, startCluster, type Topics } from '#embed';
+import {
+  type ClusterOptions,
+  type Fault,
+  type Injection,
+  type KafkaCluster,
+  KafkaError,
+  type Schemas,
+  startCluster,
+  type Topics,
+} from '#embed';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { printJson } from '../print.ts';
 
@@ -13,16 +22,43 @@ interface Request {
   readonly schemas?: Schemas;
   readonly broker: number;
   readonly user?: string | null;
+  readonly fault: Fault;
+  /** The result of `inject`. */
+  readonly injection: number;
+  readonly group: string;
+  readonly state: 'stable' | 'empty';
+  readonly lag: number;
+  /** The options of a wait. */
+  readonly wait?: object;
 }
 
+/** What the requests of one process share. */
+interface Session {
+  readonly injections: Injection[];
+  /** Ends the waits when the cluster closes. */
+  readonly signal: AbortSignal;
+}
+
+type Command = (cluster: KafkaCluster, request: Request, session: Session) => unknown;
+
+/** Later requests do not queue behind these commands, because a test that has timed out in one needs its report. */
+const waits = new Map<string, Command>([
+  ['waitForGroup', (cluster, { group, state, wait }, { signal }) => cluster.waitFor.group(group, state, { ...wait, signal })],
+  ['waitForLag', (cluster, { group, lag, wait }, { signal }) => cluster.waitFor.lag(group, lag, { ...wait, signal })],
+]);
+
 /** The commands that need a running cluster. Each resolves when clients can see its effect. */
-const commands = new Map<string, (cluster: KafkaCluster, request: Request) => Promise<void> | ClientSettings>([
+const commands = new Map<string, Command>([
   ['reset', (cluster, { topics = [], schemas = {} }) => cluster.reset({ topics, schemas })],
   ['createTopics', (cluster, { topics }) => cluster.createTopics(topics)],
   ['clientSettings', (cluster, { user }) => cluster.clientSettings(user ?? undefined)],
   ['stopBroker', (cluster, { broker }) => cluster.broker(broker).stop()],
   ['killBroker', (cluster, { broker }) => cluster.broker(broker).kill()],
   ['startBroker', (cluster, { broker }) => cluster.broker(broker).start()],
+  ['inject', (cluster, { fault }, { injections }) => injections.push(cluster.inject(fault)) - 1],
+  ['removeFault', (_, { injection }, { injections }) => injections[injection]?.remove()],
+  ['report', (cluster) => cluster.report()],
+  ...waits,
 ]);
 
 /**
@@ -31,8 +67,10 @@ const commands = new Map<string, (cluster: KafkaCluster, request: Request) => Pr
  */
 export async function runTestCluster(): Promise<ExitCode> {
   let cluster: KafkaCluster | undefined;
+  const closing = new AbortController();
+  const session: Session = { injections: [], signal: closing.signal };
 
-  async function execute(request: Request): Promise<object> {
+  async function execute(request: Request): Promise<unknown> {
     if (request.command === 'start') {
       if (cluster !== undefined) throw new Error('The cluster is already running. Start another process for a second cluster.');
       cluster = await startCluster(request.options);
@@ -42,22 +80,29 @@ export async function runTestCluster(): Promise<ExitCode> {
     if (command === undefined)
       throw new Error(`Unknown command ${JSON.stringify(request.command)}. Use one of start, ${[...commands.keys()].join(', ')}, close.`);
     if (cluster === undefined) throw new Error('The cluster is not running. Send {"command":"start"} first.');
-    return (await command(cluster, request)) ?? {};
+    return (await command(cluster, request, session)) ?? {};
   }
 
   for await (const line of createInterface({ input: process.stdin, crlfDelay: Number.POSITIVE_INFINITY })) {
-    let request: Request | undefined;
     try {
-      request = JSON.parse(line, keepLargeIntegers) as Request;
+      const request = JSON.parse(line, keepLargeIntegers) as Request;
       if (request.command === 'close') break;
-      printJson({ id: request.id, result: await execute(request) });
+      const answered = execute(request).then(
+        (result) => printJson({ id: request.id, result }),
+        (error) => printError(error, request.id),
+      );
+      if (!waits.has(request.command)) await answered;
     } catch (error) {
-      const { name, message } = error as Error;
-      printJson({ id: request?.id, error: { code: error instanceof KafkaError ? error.errorName : name, message } });
+      printError(error as Error);
     }
   }
+  closing.abort(new Error('The cluster was closed during the wait.'));
   await cluster?.close();
   return exitCodes.ok;
+}
+
+function printError(error: Error, id?: unknown): void {
+  printJson({ id, error: { code: error instanceof KafkaError ? error.errorName : error.name, message: error.message } });
 }
 
 /** Seed records and settings may contain 64-bit integers. */
