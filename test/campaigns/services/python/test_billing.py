@@ -1,0 +1,36 @@
+"""The same test of the billing service, many times in a row. run.ts sets the environment."""
+
+import json
+import os
+import time
+
+import pytest
+from service import Service
+
+options = json.loads(os.environ["BILLING_TESTS"])
+
+
+@pytest.fixture(autouse=True)
+def stopwatch(kafka_cluster):
+    """Starts after the session's fixtures and before the reset, and ends after the other fixtures of the test."""
+    started = time.perf_counter()
+    yield
+    print(f"\ntest took {(time.perf_counter() - started) * 1000:.1f} ms")
+
+
+@pytest.fixture(scope="session" if options["start"] == "once" else "function")
+def billing(kafka_cluster):
+    service = Service(options["client"], kafka_cluster.bootstrap_servers)
+    service.start()
+    yield
+    service.stop()
+
+
+@pytest.mark.parametrize("number", range(options["count"]))
+def test_an_order_gets_one_invoice(kafka, billing, number):
+    order = {"id": f"order-{number}", "cents": 100 + number}
+    kafka.wait_for_group("billing", timeout=60)
+
+    kafka.produce("orders", order)
+
+    assert [record.json() for record in kafka.records("invoices", at_least=1, timeout=60)] == [order]
