@@ -1,7 +1,9 @@
+import asyncio
 import multiprocessing
 import os
 import socket
 import threading
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -48,6 +50,66 @@ def test_records_waits_for_later_records(kafka: KafkaCluster) -> None:
     threading.Timer(0.1, kafka.produce, ["orders", "second"]).start()
 
     assert len(kafka.records("orders", at_least=2)) == 2
+
+
+def test_records_waits_for_a_topic_that_does_not_exist_yet(kafka: KafkaCluster) -> None:
+    with pytest.raises(TimeoutError, match="Topic bills does not exist"):
+        kafka.records("bills", at_least=1, timeout=0.05)
+
+    threading.Timer(0.1, kafka.create_topics, [{"bills": {"records": ["paid"]}}]).start()
+
+    assert len(kafka.records("bills", at_least=1)) == 1
+
+
+def test_the_wait_for_the_lag_ends_with_the_commit(kafka: KafkaCluster) -> None:
+    kafka.produce("orders", "paid", partition=0)
+    settings = {"group.id": "shop", "auto.offset.reset": "earliest", "enable.auto.commit": False}
+    with closing(Consumer({**kafka.client_config(), **settings})) as consumer:
+        consumer.subscribe(["orders"])
+        assert consumer.poll(30) is not None
+        kafka.wait_for_group("shop", members=1)
+        with pytest.raises(TimeoutError, match=r"orders-0 at no offset of 1\.$"):
+            kafka.wait_for_lag("shop", timeout=0.05)
+
+        consumer.commit()
+
+        kafka.wait_for_lag("shop", topic="orders")
+    kafka.wait_for_group("shop", "empty")
+
+
+def test_a_timeout_in_an_event_loop_says_that_the_wait_has_blocked_it(kafka: KafkaCluster) -> None:
+    async def wait() -> None:
+        with pytest.raises(TimeoutError, match=r"blocked the event loop.*to_thread\(kafka.wait_for_group"):
+            kafka.wait_for_group("shop", timeout=0)
+        with pytest.raises(TimeoutError, match=r"blocked the event loop.*to_thread\(kafka.records"):
+            kafka.records("orders", at_least=1, timeout=0)
+
+    asyncio.run(wait())
+
+
+def test_a_wait_in_a_thread_does_not_block_other_calls_and_ends_with_the_cluster() -> None:
+    async def wait() -> None:
+        with KafkaCluster() as kafka:
+            waiting = asyncio.create_task(asyncio.to_thread(kafka.wait_for_group, "shop", timeout=600))
+            while "still waiting for group shop" not in kafka.report():
+                await asyncio.sleep(0)
+        with pytest.raises(ClusterError, match="closed during the wait"):
+            await waiting
+
+    asyncio.run(wait())
+
+
+def test_a_fault_lasts_until_the_end_of_its_block(kafka: KafkaCluster) -> None:
+    producer = Producer(kafka.client_config())
+
+    with kafka.inject(api="Produce", error="INVALID_RECORD", delay_ms=1, client_id="rdkafka"):
+        producer.produce("orders", "rejected")
+        producer.flush()
+    producer.produce("orders", "accepted")
+    producer.flush()
+
+    assert [record.value for record in kafka.records("orders")] == [b"accepted"]
+    assert "client rdkafka got INVALID_RECORD for Produce of orders" in kafka.report()
 
 
 def test_reset_deletes_topics_and_groups_and_starts_brokers(kafka: KafkaCluster) -> None:

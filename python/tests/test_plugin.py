@@ -1,4 +1,6 @@
 import os
+import re
+import signal
 import socket
 import subprocess
 import sys
@@ -56,6 +58,87 @@ def test_each_test_has_the_schemas_of_the_configuration_and_its_marker(pytester:
     """)
 
     pytester.runpytest_subprocess().assert_outcomes(passed=2)
+
+
+def test_the_reset_comes_before_the_fixtures_that_start_an_application(pytester: pytest.Pytester) -> None:
+    module = """
+        import pytest
+
+        pytestmark = pytest.mark.kafka(topics=["orders"])
+
+        @pytest.fixture(scope="module")
+        def application(kafka_cluster):
+            assert kafka_cluster.records("orders") == []
+            kafka_cluster.create_topics(["invoices"])
+
+        def test_has_the_topic_of_the_application(kafka, application):
+            assert kafka.records("invoices") == []
+            kafka.produce("orders", "paid")
+    """
+    mistake = """
+        import pytest
+
+        @pytest.mark.kafka(topics={"orders": -5})
+        def test_fails_alone(kafka_cluster, kafka): pass
+    """
+    pytester.makepyfile(test_a=module, test_b=mistake, test_c=module)
+
+    pytester.runpytest_subprocess().assert_outcomes(passed=2, errors=1)
+
+
+def test_a_failed_test_has_the_report_of_its_cluster_from_before_the_teardown(pytester: pytest.Pytester) -> None:
+    pytester.makepyfile("""
+        import pytest
+        from kafka_lite_cluster import KafkaCluster
+
+        @pytest.fixture
+        def application(kafka):
+            yield
+            kafka.reset()
+
+        @pytest.fixture
+        def broken(kafka): assert False
+
+        @pytest.mark.kafka(topics=["setup"])
+        def test_setup(broken): pass
+
+        @pytest.mark.kafka(topics=["shared"])
+        def test_shared(kafka_cluster, application): assert False
+
+        def test_without_kafka(): assert False
+
+        @pytest.mark.kafka(brokers=1, topics=["own"])
+        def test_own(kafka): assert False
+
+        def test_block():
+            with KafkaCluster(topics=["block"]): assert False
+    """)
+
+    result = pytester.runpytest_subprocess("-rN")
+
+    result.assert_outcomes(failed=4, errors=1)
+    topics = ["setup", "shared", "own", *(["block"] if sys.version_info >= (3, 11) else [])]
+    assert re.findall(r"topic (\w+): 0 records", result.stdout.str()) == topics
+
+
+if hasattr(signal, "SIGALRM"):
+
+    def test_the_report_names_the_wait_that_pytest_timeout_has_interrupted(pytester: pytest.Pytester) -> None:
+        pytester.makepyfile("""
+            import pytest
+
+            @pytest.mark.timeout(1, func_only=True)
+            def test_hangs(kafka):
+                kafka.wait_for_group("billing", timeout=600)
+
+            def test_next(kafka):
+                assert "still waiting" not in kafka.report()
+        """)
+
+        result = pytester.runpytest_subprocess()
+
+        result.assert_outcomes(failed=1, passed=1)
+        result.stdout.fnmatch_lines(["*- Kafka -*", "*still waiting for group billing stable*"])
 
 
 def test_the_cluster_ends_when_pytest_is_killed(pytester: pytest.Pytester) -> None:

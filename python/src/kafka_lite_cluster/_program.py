@@ -73,6 +73,8 @@ class ClusterProcess:
         return response["result"]
 
     def _read_response(self) -> None:
+        if self._stdout.closed:
+            raise ClusterError("The cluster was closed during the wait.")
         line = self._stdout.readline()
         # Skip the output of modules that NODE_OPTIONS loads.
         if line.startswith(b'{"id":'):
@@ -94,9 +96,10 @@ class ClusterProcess:
         except subprocess.TimeoutExpired:
             self._process.kill()
             self._process.wait()
-        for file in (self._stdin, self._stdout, self._stderr):
-            with contextlib.suppress(OSError):
-                file.close()
+        with self._reading:
+            for file in (self._stdin, self._stdout, self._stderr):
+                with contextlib.suppress(OSError):
+                    file.close()
 
     def disown(self) -> None:
         """Leaves the cluster to the parent, after a fork. A copy of the pipe would let it outlive the parent."""

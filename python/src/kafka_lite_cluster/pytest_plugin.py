@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Generator, Iterator
+from contextlib import suppress
 from typing import Any
 
 import pytest
 
 from ._cluster import ClusterOptions, KafkaCluster
+
+_reset_cluster: pytest.StashKey[KafkaCluster | None] = pytest.StashKey()
+"""The cluster that has been reset for a test."""
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -23,17 +27,36 @@ def pytest_configure(config: pytest.Config) -> None:
         "kafka(topics=..., schemas=..., **options): add topics and schemas for this test. With other options of "
         "KafkaCluster, such as brokers=3, the test gets its own cluster.",
     )
-    config.pluginmanager.register(_FailureReporter())
+    config.pluginmanager.register(_ClusterHooks())
 
 
-class _FailureReporter:
-    """Adds the report of a cluster to each failed test that uses it through any fixture."""
+class _ClusterHooks:
+    """Resets the session's cluster, and adds the report of any fixture's cluster to the failed tests that use it."""
 
     def __init__(self) -> None:
         self._clusters: dict[pytest.FixtureDef[object], KafkaCluster] = {}
+        self._needs_reset: pytest.Item | None = None
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_setup(self, item: pytest.Item) -> None:
+        item.stash[_reset_cluster] = None
+        self._needs_reset = item if "kafka" in getattr(item, "fixturenames", ()) else None
+
+    def _reset_early(self) -> None:
+        """Resets before the test's other fixtures, because a reset deletes the new topics of a starting application."""
+        cluster = next((each for fixture, each in self._clusters.items() if fixture.argname == "kafka_cluster"), None)
+        if cluster is None or self._needs_reset is None:
+            return
+        item, self._needs_reset = self._needs_reset, None
+        # Leave errors to the fixture `kafka`, which tries again. Here they would fail all tests of a wider fixture.
+        with suppress(Exception):
+            additions, options = _read_markers(item)
+            if not options:
+                _reset_once(item, cluster, additions)
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_fixture_setup(self, fixturedef: pytest.FixtureDef[object]) -> Generator[None, Any, None]:
+        self._reset_early()
         outcome = yield
         if outcome.excinfo is None and isinstance(outcome.get_result(), KafkaCluster):
             self._clusters[fixturedef] = outcome.get_result()
@@ -81,22 +104,33 @@ def kafka(request: pytest.FixtureRequest, kafka_options: ClusterOptions) -> Iter
 
     Applications that are still running keep their groups, and the offsets in their topics continue.
     """
-    marked: dict[str, Any] = {}
-    # The marker of a test overrides the same arguments in the markers of its class and module.
-    for marker in request.node.iter_markers("kafka"):
-        if marker.args:
-            raise pytest.UsageError(f"The marker kafka takes only keywords, as in kafka(topics={list(marker.args)}).")
-        marked = {**marker.kwargs, **marked}
-    topics = marked.pop("topics", ())
-    schemas = marked.pop("schemas", None)
-    if marked:
-        with KafkaCluster(**{**kafka_options, **marked}) as cluster:
-            cluster.reset(topics, schemas)
+    additions, options = _read_markers(request.node)
+    if options:
+        with KafkaCluster(**{**kafka_options, **options}) as cluster:
+            cluster.reset(**additions)
             yield cluster
     else:
         cluster = request.getfixturevalue("kafka_cluster")
-        cluster.reset(topics, schemas)
+        _reset_once(request.node, cluster, additions)
         yield cluster
+
+
+def _reset_once(item: pytest.Item, cluster: KafkaCluster, additions: dict[str, Any]) -> None:
+    if item.stash[_reset_cluster] is not cluster:
+        cluster.reset(**additions)
+        item.stash[_reset_cluster] = cluster
+
+
+def _read_markers(item: pytest.Item) -> tuple[dict[str, Any], dict[str, Any]]:
+    """Returns the arguments for the reset, and the options that need a separate cluster."""
+    marked: dict[str, Any] = {}
+    # The marker of a test overrides the same arguments in the markers of its class and module.
+    for marker in item.iter_markers("kafka"):
+        if marker.args:
+            raise pytest.UsageError(f"The marker kafka takes only keywords, as in kafka(topics={list(marker.args)}).")
+        marked = {**marker.kwargs, **marked}
+    additions = {name: marked.pop(name) for name in ("topics", "schemas") if name in marked}
+    return additions, marked
 
 
 def _parse_schema(text: str) -> tuple[str, str]:

@@ -2,20 +2,11 @@
 
 import json
 import os
-import time
 
 import pytest
 from service import Service
 
 options = json.loads(os.environ["BILLING_TESTS"])
-
-
-@pytest.fixture(autouse=True)
-def stopwatch(kafka_cluster):
-    """Starts after the session's fixtures and before the reset, and ends after the other fixtures of the test."""
-    started = time.perf_counter()
-    yield
-    print(f"\ntest took {(time.perf_counter() - started) * 1000:.1f} ms")
 
 
 @pytest.fixture(scope="session" if options["start"] == "once" else "function")
