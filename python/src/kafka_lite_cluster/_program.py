@@ -73,15 +73,15 @@ class ClusterProcess:
         return response["result"]
 
     def _read_response(self) -> None:
-        if self._stdout.closed:
-            raise ClusterError("The cluster was closed during the wait.")
-        line = self._stdout.readline()
+        line = b"" if self._stdout.closed else self._stdout.readline()
         # Skip the output of modules that NODE_OPTIONS loads.
         if line.startswith(b'{"id":'):
             response = json.loads(line)
             self._responses[response["id"]] = response
         elif not line:
             code = self._process.wait()
+            if code == 0 or self._stderr.closed:
+                raise ClusterError("The cluster was closed during the wait.")
             self._stderr.seek(0)
             output = self._stderr.read().decode(errors="replace")
             raise ClusterError(f"The cluster's process exited with code {code}.\n{output}".strip())

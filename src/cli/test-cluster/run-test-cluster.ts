@@ -32,19 +32,12 @@ interface Request {
   readonly wait?: object;
 }
 
-/** What the requests of one process share. */
-interface Session {
-  readonly injections: Injection[];
-  /** Ends the waits when the cluster closes. */
-  readonly signal: AbortSignal;
-}
-
-type Command = (cluster: KafkaCluster, request: Request, session: Session) => unknown;
+type Command = (cluster: KafkaCluster, request: Request, injections: Injection[]) => unknown;
 
 /** Later requests do not queue behind these commands, because a test that has timed out in one needs its report. */
 const waits = new Map<string, Command>([
-  ['waitForGroup', (cluster, { group, state, wait }, { signal }) => cluster.waitFor.group(group, state, { ...wait, signal })],
-  ['waitForLag', (cluster, { group, lag, wait }, { signal }) => cluster.waitFor.lag(group, lag, { ...wait, signal })],
+  ['waitForGroup', (cluster, { group, state, wait }) => cluster.waitFor.group(group, state, wait)],
+  ['waitForLag', (cluster, { group, lag, wait }) => cluster.waitFor.lag(group, lag, wait)],
 ]);
 
 /** The commands that need a running cluster. Each resolves when clients can see its effect. */
@@ -55,8 +48,8 @@ const commands = new Map<string, Command>([
   ['stopBroker', (cluster, { broker }) => cluster.broker(broker).stop()],
   ['killBroker', (cluster, { broker }) => cluster.broker(broker).kill()],
   ['startBroker', (cluster, { broker }) => cluster.broker(broker).start()],
-  ['inject', (cluster, { fault }, { injections }) => injections.push(cluster.inject(fault)) - 1],
-  ['removeFault', (_, { injection }, { injections }) => injections[injection]?.remove()],
+  ['inject', (cluster, { fault }, injections) => injections.push(cluster.inject(fault)) - 1],
+  ['removeFault', (_, { injection }, injections) => injections[injection]?.remove()],
   ['report', (cluster) => cluster.report()],
   ...waits,
 ]);
@@ -67,8 +60,7 @@ const commands = new Map<string, Command>([
  */
 export async function runTestCluster(): Promise<ExitCode> {
   let cluster: KafkaCluster | undefined;
-  const closing = new AbortController();
-  const session: Session = { injections: [], signal: closing.signal };
+  const injections: Injection[] = [];
 
   async function execute(request: Request): Promise<unknown> {
     if (request.command === 'start') {
@@ -80,7 +72,7 @@ export async function runTestCluster(): Promise<ExitCode> {
     if (command === undefined)
       throw new Error(`Unknown command ${JSON.stringify(request.command)}. Use one of start, ${[...commands.keys()].join(', ')}, close.`);
     if (cluster === undefined) throw new Error('The cluster is not running. Send {"command":"start"} first.');
-    return (await command(cluster, request, session)) ?? {};
+    return (await command(cluster, request, injections)) ?? {};
   }
 
   for await (const line of createInterface({ input: process.stdin, crlfDelay: Number.POSITIVE_INFINITY })) {
@@ -96,7 +88,6 @@ export async function runTestCluster(): Promise<ExitCode> {
       printError(error as Error);
     }
   }
-  closing.abort(new Error('The cluster was closed during the wait.'));
   await cluster?.close();
   return exitCodes.ok;
 }
