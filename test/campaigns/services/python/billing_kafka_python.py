@@ -12,6 +12,9 @@ def run(stopping, bootstrap, group, orders, invoices):
         closing(KafkaProducer(bootstrap_servers=bootstrap)) as producer,
         closing(KafkaConsumer(orders, bootstrap_servers=bootstrap, group_id=group)) as consumer,
     ):
+        # Load the metadata before the first join. Otherwise kafka-python 3.0 joins again when the metadata arrives.
+        # If a poll times out during that second join, the client never takes its assignment.
+        consumer.partitions_for_topic(orders)
         while not stopping.is_set():
             for message in chain.from_iterable(consumer.poll(100).values()):
                 order = json.loads(message.value)
