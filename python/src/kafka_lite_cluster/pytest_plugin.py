@@ -129,7 +129,7 @@ def _read_markers(item: pytest.Item) -> tuple[dict[str, Any], dict[str, Any]]:
         if marker.args:
             raise pytest.UsageError(f"The marker kafka takes only keywords, as in kafka(topics={list(marker.args)}).")
         marked = {**marker.kwargs, **marked}
-    additions = {name: marked.pop(name) for name in ("topics", "schemas") if name in marked}
+    additions: dict[str, Any] = {name: marked.pop(name) for name in ("topics", "schemas") if name in marked}
     return additions, marked
 
 
