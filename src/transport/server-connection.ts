@@ -79,7 +79,8 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
   #paused = false;
   /** Whether the client has too many unread response bytes, so that its next requests must wait. */
   #hasUnreadResponses = false;
-  readonly #request: RequestMemory;
+  /** Undefined until the first request that spans several chunks. */
+  #request: RequestMemory | undefined;
   /** Response bytes that the client has not received yet, as counted in the memory budget. */
   #unsentBytes = 0;
   /** `#unsentBytes` and the responses that wait for an earlier one, as counted in `MemoryBudget.unread`. */
@@ -112,12 +113,10 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
     this.#memory = owner.memory;
     this.#responses = new ResponseQueue(owner.memory.responses);
     this.#timeouts = new ConnectionTimeouts(owner.limits, now);
-    this.#request = new RequestMemory(owner.memory, () => this.#process());
     this.#splitter = new FrameSplitter({
       maxFrameBytes: this.#maxFrameBytes(),
       minFrameBytes: minRequestBytes,
-      // Requests before the login have an account of their own.
-      admit: (frameBytes, receivedBytes) => this.#awaitsLogin() || this.#request.admit(frameBytes, receivedBytes),
+      admit: (frameBytes, receivedBytes) => this.#admit(frameBytes, receivedBytes),
     });
     connection.onClose((error) => this.#handleClose(error));
     connection.onEnd(() => {
@@ -242,7 +241,7 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
 
   /** Closes the connection if one of its timeouts has expired. Called once per second. */
   checkTimeouts(now: number): void {
-    this.#request.reconsider();
+    this.#request?.reconsider();
     const { pendingBytes, pendingFileBytes = 0 } = this.#connection;
     if (this.#unsentBytes > 0) this.#countUnsentBytes(pendingBytes - pendingFileBytes);
     const isReceivingRequest = this.#splitter.hasPartialFrame && !this.#paused && !this.#isAtLimit() && !this.#isEnding;
@@ -254,7 +253,7 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
       unsentBytes: pendingBytes,
       blocksResponses: this.#unsentBytes > 0 && this.#memory.responses.waitingCount > 0,
       partialRequestBytes: isReceivingRequest ? this.#splitter.bufferedBytes : undefined,
-      blocksRequests: this.#request.isBlocking,
+      blocksRequests: this.#request?.isBlocking === true,
       blockingMs: this.#decoded?.measureBlocking(now) ?? 0,
     });
     if (expired === undefined) return;
@@ -270,15 +269,22 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
     return (
       this.#hasUnreadResponses ||
       this.#unmuteTimer !== undefined ||
-      this.#request.isWaiting ||
+      this.#request?.isWaiting === true ||
       this.#decoded?.isWaiting === true ||
       waitingCount >= this.#limits.maxRequestsInProgress ||
       (waitingCount > 0 && (this.#memory.requests.isFull || this.#memory.responses.isScarce))
     );
   }
 
+  #admit(frameBytes: number, receivedBytes: number): boolean {
+    // Requests before the login have an account of their own.
+    return (
+      this.#awaitsLogin() || (this.#request ??= new RequestMemory(this.#memory, () => this.#process())).admit(frameBytes, receivedBytes)
+    );
+  }
+
   #releaseReservation(): void {
-    this.#request.release();
+    this.#request?.release();
     this.#deferredFrame = undefined;
   }
 
@@ -456,7 +462,7 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
       this.#deferredFrame = frame;
       return;
     }
-    const reservedBytes = this.#request.take();
+    const reservedBytes = this.#request?.take() ?? 0;
     const decodedBytes = this.#decoded?.start() ?? 0;
     if (response instanceof Promise) {
       const queued = this.#responses.addRequest();
