@@ -76,11 +76,19 @@ function saslListeners(setUp: SetUp): SaslListener[] {
   const names = [...setUp.protocols()].filter(([, protocol]) => protocol.startsWith('SASL_')).map(([name]) => name);
   return names.map((name) => {
     const prefix = `listener.name.${name.toLowerCase()}.` as const;
-    const enabled = setUp.get(`${prefix}sasl.enabled.mechanisms`) ?? setUp.get('sasl.enabled.mechanisms');
+    const setting = setUp.get(`${prefix}sasl.enabled.mechanisms`)
+      ? (`${prefix}sasl.enabled.mechanisms` as const)
+      : 'sasl.enabled.mechanisms';
+    const enabled = setUp.get(setting) ?? 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512';
+    const mechanisms = splitList(enabled).filter((mechanism) => mechanism in loginModules);
+    if (mechanisms.length === 0)
+      setUp.refuse(
+        `${setUp.sourceOf(setting)}: ${setting}=${enabled}: nobody could log in on ${name}. Add one of ${Object.keys(loginModules).join(', ')}.`,
+      );
     const settingName = (mechanism: string, setting: string) => `${prefix}${mechanism.toLowerCase()}.${setting}`;
     return {
       name,
-      mechanisms: splitList(enabled ?? 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512').filter((mechanism) => mechanism in loginModules),
+      mechanisms,
       settingName,
       find: (mechanism, setting) => [settingName(mechanism, setting), prefix + setting, setting].find((each) => setUp.get(each)),
     };
