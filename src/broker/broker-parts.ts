@@ -105,7 +105,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
     });
     options.certificates?.onChange(() => client.renewConnections());
     const quotas = new ClientQuotas({ clock, configs, network, log });
-    const problems = new ClientProblems(clock);
+    const problems = new ClientProblems(clock, options.onClientProblem);
     const listeners = listenersOf(config).map(({ name }) => listenerSecurityOf(name, config.properties));
     const audit = createAuditLog(platform, { nodeId: config.nodeId, configs, listeners });
     const servers = await openListeners(config, {

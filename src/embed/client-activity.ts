@@ -1,4 +1,4 @@
-import { findErrors, type InterceptedRequest, type Outcome } from '#broker';
+import type { InterceptedRequest, Outcome } from '#broker';
 import { nameOf } from '#client';
 import { BoundedMap, type Clock, getOrInsert } from '#platform';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
@@ -84,12 +84,19 @@ export class ClientActivity {
     const request = memberApis.test(api) ? (received.request as GroupMessage) : undefined;
     if (request !== undefined) this.#noteMember(client, api, request);
     const noteResponse = (response: Awaited<Outcome>) => {
-      this.#noteErrors(client, api, response);
-      if (response === 'close' && !client.connection.isClosedByClient) client.lostAt ??= this.#clock.monotonic();
+      if (response === 'close' && !client.connection.isClosedByClient) {
+        client.lostAt ??= this.#clock.monotonic();
+        this.noteError(`client ${client.clientId} lost its connection during ${api}`);
+      }
       if (request !== undefined && typeof response === 'object') this.#noteMember(client, api, request, response as GroupMessage);
     };
     if (outcome instanceof Promise) outcome.then(noteResponse, () => {});
     else noteResponse(outcome);
+  }
+
+  noteError(text: string): void {
+    // Every first JoinGroup gets this error.
+    if (!text.includes('MEMBER_ID_REQUIRED')) this.errors.set(text, (this.errors.get(text) ?? 0) + 1);
   }
 
   /** Called when a broker starts. Its earlier connections are lost, and their clients could not come back until now. */
@@ -191,16 +198,5 @@ export class ClientActivity {
     if (!response?.assignment && !response?.activeTasks) return;
     member.assignedAt = ++this.#now;
     member.firstAssignedAt = Math.min(member.firstAssignedAt, this.#now);
-  }
-
-  #noteErrors({ clientId }: Client, api: string, response: Awaited<Outcome>): void {
-    if (!response) return;
-    const errors = response === 'close' ? [{ error: 'a closed connection', topic: undefined }] : findErrors(response, this.#topicOf);
-    for (const { error, topic } of errors) {
-      // Every first JoinGroup gets this error.
-      if (error === 'MEMBER_ID_REQUIRED') continue;
-      const text = `client ${clientId} got ${error} for ${api}${topic === undefined ? '' : ` of ${topic}`}`;
-      this.errors.set(text, (this.errors.get(text) ?? 0) + 1);
-    }
   }
 }

@@ -37,6 +37,7 @@ export interface EmbeddedBrokerOptions {
   readonly port: ReservedPort;
   readonly peers: readonly Address[];
   readonly properties: ReadonlyMap<string, string>;
+  readonly onClientProblem?: (text: string) => void;
   readonly firstOffsetOf?: (topicId: string, partition: number) => bigint;
   /** Creates the random number generator for a run of the broker. The first run has number 0, each restart adds 1. */
   readonly random: (run: number) => Random;
@@ -155,6 +156,7 @@ export class EmbeddedBroker {
           }),
         intercept: intercept(this),
         firstOffsetOf: this.#options.firstOffsetOf,
+        onClientProblem: this.#options.onClientProblem,
         addressNow: route,
         awaitsInit,
         onFatal: (error) => void this.#fail(process, error),

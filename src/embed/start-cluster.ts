@@ -211,6 +211,7 @@ function createBrokers(
         random: (run) => random.fork(`broker ${id}, life ${run}`),
         route,
         controls,
+        onClientProblem: (text) => clients.noteError(text),
         firstOffsetOf: emptied.firstOffsetOf,
         intercept: (broker) => faults.createInterceptor(broker.id),
       }),

@@ -37,8 +37,11 @@ export class ClientProblems {
   /** By the request counts of the connection. The client with the newest error is the last one. */
   readonly #clients = new BoundedMap<object, FailingClient>(maxClients);
   readonly #refusals = new BoundedMap<string, Refusal>(maxRefusals);
+  readonly #onProblem: ((text: string) => void) | undefined;
 
-  constructor(clock: Clock) {
+  /** @param onProblem gets a sentence for each error and refusal */
+  constructor(clock: Clock, onProblem?: (text: string) => void) {
+    this.#onProblem = onProblem;
     this.#clock = clock;
   }
 
@@ -51,6 +54,7 @@ export class ClientProblems {
     for (const { error, ...details } of errors) {
       const topic = details.topic && shortText(details.topic);
       const texts = { topic, group: group && shortText(group), message: details.message && shortText(withoutContent(details.message)) };
+      this.#onProblem?.(`client ${key.clientId} got ${error} for ${api}${topic ? ` of ${topic}` : ''}`);
       const errorKey = `${api} ${error} ${topic}`;
       const count = (client.errors.get(errorKey)?.count ?? 0) + 1;
       client.errors.set(errorKey, { api, error, count, lastAt: this.#clock.now(), ...texts });
@@ -60,6 +64,7 @@ export class ClientProblems {
   /** Adds a refused connection. */
   addRefusal({ host }: Pick<Address, 'host'>, text: string): void {
     const reason = shortText(text);
+    this.#onProblem?.(`a client ${reason}`);
     const key = `${host} ${reason}`;
     const count = (this.#refusals.get(key)?.count ?? 0) + 1;
     this.#refusals.set(key, { address: host, timestamp: this.#clock.now(), count, reason });

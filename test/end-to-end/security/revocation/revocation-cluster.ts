@@ -40,7 +40,9 @@ export class RevocationCluster {
 
   static async start(): Promise<RevocationCluster> {
     const acls = [{ user: 'admin', topic: '*', group: '*', cluster: true, allow: 'all' as const }];
-    const cluster = await startCluster({ brokers: 2, security: { tls: false, users: { admin: password }, acls } });
+    // Fetches must still be waiting when their user loses access.
+    const config = { 'test.timing.enable': false };
+    const cluster = await startCluster({ brokers: 2, config, security: { tls: false, users: { admin: password }, acls } });
     const gateway = await Gateway.start({
       platform,
       cluster: { bootstrap: cluster.ports.map(addressOf), usesSasl: true },
