@@ -35,6 +35,30 @@ install_jars() { # folder with a pom.xml, description
     cp "$1/pom.xml" ".cache/$1/.installed" || missing "$2: need java 17 and mvn (see .cache/$1.log)"
 }
 
+npm_packages() { # folder with a package.json, folder in .cache, description, optional command that completes the installation
+  cmp -s "$1/package.json" ".cache/$2/.installed" && return
+  mkdir -p ".cache/$2" && cp "$1/package.json" ".cache/$2/" &&
+    (cd -P ".cache/$2" && npm install --prefix . --ignore-scripts --no-audit --no-fund && "${4:-true}") > ".cache/$2.log" 2>&1 &&
+    cp "$1/package.json" ".cache/$2/.installed" || missing "$3: see .cache/$2.log"
+}
+
+# Downloads the prebuilt binding. Without access to GitHub, compiles it against conda-forge's librdkafka, whose version must fit the client.
+# The package's own fallback would download the headers of Node.js, and compile librdkafka for minutes.
+install_confluent_binding() {
+  local modules="$PWD/node_modules" librdkafka="$PWD/librdkafka" version=2.14.1 node_home
+  node_home="$(node -p 'path.resolve(process.execPath, "../..")')"
+  cd "$modules/@confluentinc/kafka-javascript" || return
+  "$modules/.bin/node-pre-gyp" install && return
+  [ -f "$librdkafka"/conda-meta/librdkafka-$version-*.json ] ||
+    micromamba create -y -q -p "$librdkafka" -c conda-forge "librdkafka=$version" || return
+  mkdir -p build/Release
+  # Compile all files as one, so that the headers of V8 are parsed once. common.cc comes first, because it specializes templates.
+  printf '#include "%s"\n' src/*.cc | grep -v common.cc > all.cc
+  c++ -include src/common.cc all.cc -std=c++20 -w -shared -fPIC -o build/Release/confluent-kafka-javascript.node \
+    -I . -I "$modules/nan" -I "$librdkafka/include/librdkafka" -I "$(dirname "$(find "$node_home" -name node_api.h -print -quit)")" \
+    -L "$librdkafka/lib" -Wl,-rpath,"$librdkafka/lib" -lrdkafka -lrdkafka++ && node -e 'require("./")'
+}
+
 install_java_and_python_clients() {
   for program in kcat curl unzip; do debian_package "$program" "$program"; done
   debian_package default-jdk-headless javac
@@ -104,11 +128,8 @@ install_conda_npm_and_go_programs() {
     conda_package etcd=3.4.16 etcd
   fi
 
-  if ! cmp -s registry/npm/package.json .cache/registry/.installed; then
-    mkdir -p .cache/registry && cp registry/npm/package.json .cache/registry/ &&
-      npm install --prefix .cache/registry --ignore-scripts --no-audit --no-fund > .cache/registry.log 2>&1 &&
-      cp registry/npm/package.json .cache/registry/.installed || missing "schema registry clients for Node.js: see .cache/registry.log"
-  fi
+  npm_packages registry/npm registry 'schema registry clients for Node.js'
+  npm_packages confluent confluent "Confluent's JavaScript client" install_confluent_binding
 
   (cd go && go test -c -o ../.cache/go/franz-tests github.com/twmb/franz-go/pkg/kgo) > .cache/go-tests.log 2>&1 ||
     missing "franz-go's own tests: see .cache/go-tests.log"
