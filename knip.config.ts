@@ -16,9 +16,10 @@ export default {
     ...[...Object.values(campaigns), ...Object.values(benchmarks)].flatMap(({ command: [file] }) => (file.endsWith('.ts') ? [file] : [])),
     'test/compatibility/golden/our-batches.ts',
     // Programs that tests and benchmarks start.
-    'benchmarks/{bare-event-server,build-bundle,embedded-process,load/bare-server}.ts',
+    'benchmarks/{bare-event-server,build-bundle,embedded-process,load/bare-server,services/cluster-process}.ts',
     'test/campaigns/chaos/dial-through-links.ts',
     'test/campaigns/fuzz/event-loop-monitor.ts',
+    'test/campaigns/services/node/suite.ts',
     'test/campaigns/windows/scenarios.ts',
     'test/compatibility/clients/node/{confluent,kafkajs,platformatic}-*.ts',
     'test/compatibility/clients/versions/programs/*.ts',

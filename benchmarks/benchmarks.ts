@@ -16,5 +16,9 @@ export const benchmarks: NamedPrograms = {
   console: { summary: 'searches and lists of the web console', command: ['benchmarks/console.ts'] },
   validation: { summary: 'CPU time to validate record batches, for each codec', command: ['benchmarks/validation.ts'] },
   schemas: { summary: 'CPU time and memory of schema validation and of the schema registry', command: ['benchmarks/schemas.ts'] },
+  services: {
+    summary: 'the time of one test of a service with each client, also on Apache Kafka',
+    command: ['benchmarks/services/main.ts'],
+  },
   planner: { summary: 'CPU time to plan a balance of 10,000 partitions', command: ['benchmarks/planner.ts'] },
 };

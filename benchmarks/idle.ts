@@ -3,7 +3,10 @@ import { type BenchmarkedCluster, measureStartTime } from './benchmarked-cluster
 import { readProcessUsage } from './usage.ts';
 
 /** Measures the CPU time and memory per broker while no client sends requests. */
-export async function measureIdle({ pids }: BenchmarkedCluster, seconds: number): Promise<{ residentMb: number; idleCpuPercent: number }> {
+export async function measureIdle(
+  { pids }: Pick<BenchmarkedCluster, 'pids'>,
+  seconds: number,
+): Promise<{ residentMb: number; idleCpuPercent: number }> {
   const before = readProcessUsage(pids).cpuSeconds;
   const started = performance.now();
   await pause(seconds * 1000);

@@ -33,6 +33,10 @@ export const campaigns: NamedPrograms = {
     command: ['test/campaigns/ordinary/main.ts'],
   },
   queues: { summary: 'work through a queue with a share group while brokers are killed', command: ['test/campaigns/queues/main.ts'] },
+  services: {
+    summary: 'test a service with six clients, 100 times in a row, beside a busy core',
+    command: ['test/campaigns/services/main.ts'],
+  },
   retention: {
     summary: 'read the oldest records while retention deletes them and a disk is replaced',
     command: ['test/campaigns/retention/main.ts'],

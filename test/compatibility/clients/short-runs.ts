@@ -60,6 +60,12 @@ export const shortenedBenchmarks: readonly ShortRun[] = [
     expectedOutput: /^bare node:http server: 200 of 200 deliveries, 0 sequence errors/m,
   },
   {
+    script: 'benchmark services',
+    shorter: [],
+    more: '@platformatic/kafka aiokafka --rounds 1 --idle-seconds 0.1',
+    expectedOutput: /^\| aiokafka \| [\d,]+ \/ [\d,]+ /m,
+  },
+  {
     script: 'benchmark guesses',
     shorter: [],
     more: '--connections 5 --seconds 1 --attack one-user',

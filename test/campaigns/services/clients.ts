@@ -1,0 +1,27 @@
+import type { ServiceSettings } from './node/billing.ts';
+import { runNodeTests, type TestSeries } from './node/run.ts';
+import { type LoadedService, loadNodeService, nodeClients } from './node/services.ts';
+import { pythonClients, runPythonTests, startPythonService } from './python/run.ts';
+
+const allClients: readonly string[] = [...nodeClients, ...pythonClients];
+
+const findPythonClient = (name: string) => pythonClients.find((client) => client === name);
+
+/** Returns the clients of a command line, or all if it names none. @throws for an unknown name */
+export function chooseClients(names: readonly string[]): readonly string[] {
+  const unknown = names.find((name) => !allClients.includes(name));
+  if (unknown !== undefined) throw new Error(`There is no service for "${unknown}". Choose from ${allClients.join(', ')}.`);
+  return names.length === 0 ? allClients : names;
+}
+
+/** Runs a series with `useCluster` or the pytest fixture. @returns the milliseconds of each test @throws with the runner's output */
+export function runTests(series: TestSeries): Promise<number[]> {
+  const client = findPythonClient(series.client);
+  return client === undefined ? runNodeTests(series) : runPythonTests({ ...series, client });
+}
+
+/** Loads the service of a client, without starting it. */
+export function loadService(name: string, settings: ServiceSettings): Promise<LoadedService> {
+  const client = findPythonClient(name);
+  return client === undefined ? loadNodeService(name, settings) : startPythonService(client, settings);
+}
