@@ -17,7 +17,7 @@ if (values.help) {
   console.log(usage);
   process.exit(0);
 }
-Object.assign(process.env, { KAFKAJS_LOG_LEVEL: 'nothing' });
+process.env['KAFKAJS_LOG_LEVEL'] = 'nothing';
 const clients = chooseClients(positionals);
 const rounds = Number(values.rounds);
 

@@ -1,6 +1,10 @@
+import { setTimeout as pause } from 'node:timers/promises';
 import { medianOf } from '../statistics.ts';
 import { RemoteTest } from './remote-test.ts';
 import type { RunningCluster } from './test-cluster.ts';
+
+/** After this time, a service waits in an empty fetch. Some clients finish that fetch before they stop. */
+const settleMs = 200;
 
 /** The times of one client on one cluster, in milliseconds. */
 export interface StepTimes {
@@ -14,10 +18,11 @@ export interface StepTimes {
   readonly secondMember: number;
   /** Like `firstJoin`, but the first invoice creates its topic. Undefined if the client does not create topics by default. */
   readonly newTopic: number | undefined;
+  /** The stop of an idle instance. */
   readonly leave: number;
 }
 
-/** Measures the steps. A second member and a new topic are measured once, because they take seconds. The others are medians. */
+/** Measures the steps. A second member, a new topic and a leave are measured once, because they can take seconds. The others are medians. */
 export async function measureSteps(cluster: RunningCluster, client: string, rounds: number): Promise<StepTimes> {
   const createsTopics = client !== '@platformatic/kafka';
   const tests: Awaited<ReturnType<typeof measureTest>>[] = [];
@@ -32,25 +37,27 @@ export async function measureSteps(cluster: RunningCluster, client: string, roun
   const running: number[] = [];
   for (let round = 0; round < 3 * rounds; round++) running.push(await timeOf(() => test.bill()));
   const secondMember = await timeOf(() => second.start().then(() => test.waitForMembers(2)));
+  await pause(settleMs);
+  const leave = await timeOf(() => second.stop());
   return {
     perTest: median('perTest'),
     running: medianOf(running),
     firstJoin: median('firstJoin'),
     secondMember,
     newTopic: createsTopics ? newTopic : undefined,
-    leave: median('leave'),
+    leave,
   };
 }
 
-async function measureTest(cluster: RunningCluster, client: string): Promise<Pick<StepTimes, 'perTest' | 'firstJoin' | 'leave'>> {
+async function measureTest(cluster: RunningCluster, client: string): Promise<Pick<StepTimes, 'perTest' | 'firstJoin'>> {
   await using test = new RemoteTest(cluster);
   const service = await test.loadService(client);
   const topics = await timeOf(() => test.createTopics('input', 'output'));
   const firstJoin = await timeOf(() => service.start().then(() => test.waitForFirstInvoice()));
-  // Let the service finish the remaining orders, so that it stops while it is idle. A test with one order needs no such step.
+  // Let the service finish the remaining orders. This time does not count, because a test has only one order.
   await test.bill();
   const leave = await timeOf(() => service.stop());
-  return { perTest: topics + firstJoin + leave, firstJoin, leave };
+  return { perTest: topics + firstJoin + leave, firstJoin };
 }
 
 async function timeOf(action: () => Promise<void>): Promise<number> {
