@@ -6,14 +6,13 @@ import { Consumer } from '@platformatic/kafka';
 import type { BenchmarkedCluster } from '../benchmarked-clusters.ts';
 import { measureIdle } from '../idle.ts';
 import { freshBundle } from '../program.ts';
-import { createTopic } from '../topics.ts';
 
 /** After this time, empty fetches have reached their longest wait. */
 const settleMs = 3_000;
 
 export type RunningCluster = Pick<BenchmarkedCluster, 'name' | 'bootstrap' | 'pids' | 'stop'>;
 
-/** Starts an embedded cluster in its own process, so that its CPU time excludes the clients. */
+/** Starts an embedded cluster with the topic `orders` in its own process, so that its CPU time excludes the clients. */
 export async function startTestCluster(brokers: number): Promise<RunningCluster> {
   const child = fork(join(import.meta.dirname, 'cluster-process.ts'), [freshBundle('index'), String(brokers)]);
   const [bootstrap] = (await once(child, 'message')) as [string];
@@ -30,7 +29,6 @@ export async function measureIdleConsumers(brokers: number, groupProtocol: 'clas
   const options = { clientId: 'idle', bootstrapBrokers: cluster.bootstrap.split(','), groupProtocol };
   const consumers = Array.from({ length: 10 }, (_, index) => new Consumer({ ...options, groupId: `idle-${index}` }));
   try {
-    await createTopic(cluster, { name: 'orders', partitions: 3, replicationFactor: brokers });
     for (const consumer of consumers) (await consumer.consume({ topics: ['orders'] })).resume();
     await pause(settleMs);
     return (await measureIdle(cluster, seconds)).idleCpuPercent;
