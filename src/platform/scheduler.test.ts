@@ -37,6 +37,21 @@ class Loop {
 }
 
 describe('the budget of a tick', () => {
+  test('while connections arrive, waiting work gives way to them for one budget at a time', async () => {
+    const loop = new Loop();
+    void loop.scheduler.run(loop.work(1000));
+    const busyTicks: number[] = [];
+
+    for (let tick = 1; tick <= 40; tick++) {
+      finishSteps(loop.work(1));
+      loop.scheduler.pollAgain();
+      if ((await loop.tick()) > 0) busyTicks.push(tick);
+    }
+
+    expect(busyTicks).toEqual([17, 34]);
+    expect(await loop.tick()).toBeGreaterThan(0);
+  });
+
   test('after a very long step, waiting work skips one tick', async () => {
     const loop = new Loop();
 

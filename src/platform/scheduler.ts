@@ -31,6 +31,9 @@ export class Scheduler {
   /** The user of the request that was admitted last. A task that pauses at once belongs to that request. */
   #user = '';
   #stepsSinceTimeAdvanced = 0;
+  #mustPollAgain = false;
+  /** Monotonic time since which waiting work has given way to {@link pollAgain}. */
+  #pollingSince: number | undefined;
 
   constructor(clock: Ticks) {
     this.#clock = clock;
@@ -60,6 +63,14 @@ export class Scheduler {
     if (this.#hasTime()) return true;
     this.#newWork.push(resume, user);
     return false;
+  }
+
+  /**
+   * Lets the event loop poll its sockets again before waiting work continues, for at most one budget in a row. Node accepts one connection
+   * per tick, so a busy broker would otherwise need seconds for clients that start together.
+   */
+  pollAgain(): void {
+    this.#mustPollAgain = this.#endsAt !== undefined;
   }
 
   /** Resolves when `work` ends, or earlier if a tick ends without paused work. Then `work` does not wait for the scheduler. */
@@ -136,16 +147,26 @@ export class Scheduler {
   }
 
   readonly #endTick = (): void => {
+    const mustPollAgain = this.#mustPollAgain;
+    this.#mustPollAgain = false;
     if (this.#newWork.isEmpty && this.#longWork.isEmpty) {
       this.#endsAt = undefined;
       for (const callback of this.#idleCallbacks) callback();
+    } else if (mustPollAgain && this.#mayPollAgain()) {
+      void this.#clock.nextTurn().then(this.#endTick);
     } else if (this.#clock.monotonic() - this.#endsAt! > maxOverrunMs) {
       // Node calls this right after the sockets, before any timer. Two long steps would block the timers for both together.
       void this.#clock.nextTurn().then(() => this.#resumeWaitingWork());
     } else void this.#resumeWaitingWork();
   };
 
+  #mayPollAgain(): boolean {
+    const now = this.#clock.monotonic();
+    return now - (this.#pollingSince ??= now) < tickBudgetMs;
+  }
+
   async #resumeWaitingWork(): Promise<void> {
+    this.#pollingSince = undefined;
     const startedAt = this.#clock.monotonic();
     this.#setBudget(startedAt + tickBudgetMs / 2);
     try {

@@ -176,6 +176,7 @@ export class KafkaServer {
   }
 
   #accept(connection: Connection): void {
+    this.#options.clock.scheduler.pollAgain();
     const host = connection.remote.host;
     const hostConnections = this.#perIp.get(host) ?? 0;
     const isAboveIpLimit = hostConnections >= (this.#limits.maxConnectionsByIp.get(host) ?? this.#limits.maxConnectionsPerIp);

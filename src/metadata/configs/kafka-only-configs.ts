@@ -86,7 +86,7 @@ const namesByReason: readonly (readonly [reason: string, names: string])[] = [
     sasl.oauthbearer.jwks.endpoint.retry.backoff.ms share.coordinator.write.timeout.ms socket.connection.setup.timeout.max.ms
     socket.connection.setup.timeout.ms`,
   ],
-  ['The operating system sets the accept backlog.', 'socket.listen.backlog.size'],
+  ['The accept backlog is 4096, or the maximum of the operating system.', 'socket.listen.backlog.size'],
   ['Clients wait until the broker has loaded the ACLs.', 'early.start.listeners'],
   [
     'Streams groups support only the assignor named sticky, which ignores client tags and assigns no warm-up tasks.',

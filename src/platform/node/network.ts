@@ -19,6 +19,9 @@ const keepAliveAfterMs = 30_000;
 /** TCP_NODELAY is set: requests and responses are written in one piece, so Nagle's algorithm would only delay them. */
 const socketOptions = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveAfterMs };
 
+/** Connections that may wait to be accepted. Further clients retry only after seconds. This is the default maximum of Linux. */
+const backlog = 4096;
+
 /** TCP network of the host. */
 export class NodeNetwork implements Network {
   readonly connectionLimit = descriptorLimits().connections;
@@ -98,7 +101,7 @@ export class NodeNetwork implements Network {
       if (!this.#keepsAlive) server.unref();
       const onError = (error: Error): void => reject(toNetworkError(error, `listening on ${address.host}:${address.port}`));
       server.once('error', onError);
-      server.listen({ ...address, exclusive: true }, () => {
+      server.listen({ ...address, exclusive: true, backlog }, () => {
         server.off('error', onError);
         // Accepting a connection may fail temporarily, for example with too many open files. The listener stays open.
         server.on('error', (error) => this.#log.warn({ error, port: portOf(server) }, 'cannot accept a connection; still listening'));
