@@ -42,7 +42,7 @@ function renderConfiguration(): string {
     'Names and types are those of Apache Kafka, and so are most defaults. Set topic configs when you create the topic, or later with `kafka-configs`. Set broker configs with',
     '`--config name=value` or in a properties file (`--properties FILE`). Those marked "dynamic" can also be changed at runtime with `kafka-configs`.',
     '',
-    'Settings without "yes" in the column "has effect" are accepted, stored and returned, but do nothing. They exist for compatibility with the tools and data of Apache Kafka.',
+    'Settings without "yes" in the column "has effect" are accepted, but do nothing. They exist for compatibility with the tools and data of Apache Kafka. If a broker does not support a value, it uses the nearest one and logs a warning. It refuses a value only if Apache Kafka does, or to protect data or access.',
     '',
     '## Topics',
     '',

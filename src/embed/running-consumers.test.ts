@@ -67,6 +67,7 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
     await cluster.produce('orders', { value: 'b', partition: 1 });
 
     await expect(cluster.waitFor.lag('billing', 0, { timeout: 20 })).rejects.toThrow('orders-1 at no offset of 1');
+    await expect(cluster.waitFor.group('bill', 'stable', { timeout: 1 })).rejects.toThrow('group bill does not exist, only billing');
   });
 
   test('a reset keeps the member, the id and the offsets of a topic in use, and other topics start at 0', async () => {

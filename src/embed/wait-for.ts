@@ -1,4 +1,6 @@
-import { describeGroup, nameOf, readMetadata } from '#client';
+import { describeGroup, listReachableGroups, nameOf, readMetadata } from '#client';
+import { shortText } from '#platform';
+import { KafkaError } from '#protocol';
 import { checkMethods } from './arguments/check-methods.ts';
 import { waitMethods } from './arguments/methods.ts';
 import type { ClientActivity } from './client-activity.ts';
@@ -48,7 +50,7 @@ export class WaitFor {
     return this.#until(what, options, async () => {
       const since = doubtedSince ?? clock.monotonic();
       doubtedSince = undefined;
-      const group = await describeGroup(this.#cluster, groupId);
+      const group = await describeGroup(this.#cluster, groupId).catch(this.#addOtherGroups);
       const matches = group.state.toLowerCase() === state && (memberCount === undefined || group.members.length === memberCount);
       if (!matches)
         return `state ${group.state}, members: ${joinOrNone(group.members.map(({ clientId, partitions }) => `${clientId} with ${joinOrNone((partitions ?? []).map(nameOf))}`))}`;
@@ -62,7 +64,7 @@ export class WaitFor {
   /** Waits until the group's lag is at most `lag` in each partition of its topics. With 0, it has committed all their records. */
   lag(groupId: string, lag: number, options: LagWaitOptions = {}): Promise<void> {
     return this.#until(`lag ${lag} of group ${groupId}`, options, async () => {
-      return (await explainLag(this.#cluster, groupId, BigInt(lag), options.topic)) ?? { found: undefined };
+      return (await explainLag(this.#cluster, groupId, BigInt(lag), options.topic).catch(this.#addOtherGroups)) ?? { found: undefined };
     });
   }
 
@@ -87,6 +89,13 @@ export class WaitFor {
       );
     });
   }
+
+  /** Frameworks such as NestJS change the group id that an application has chosen. */
+  readonly #addOtherGroups = async (error: unknown): Promise<never> => {
+    if (!(error instanceof KafkaError) || error.errorName !== 'GROUP_ID_NOT_FOUND') throw error;
+    const others = (await listReachableGroups(this.#cluster)).map(({ groupId }) => groupId);
+    throw others.length === 0 ? error : new KafkaError(error.errorName, `${error.message}, only ${shortText(others.join(', '))}`);
+  };
 
   #until<T>(what: string, options: WaitOptions, check: () => Promise<{ readonly found: T } | string>): Promise<T> {
     return retryUntil(this.#cluster.clock, what, check, options);

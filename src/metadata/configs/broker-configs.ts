@@ -483,7 +483,7 @@ const clusterConfigs = [
 
 /** Configs of client connections and requests. */
 const requestConfigs = [
-  defineConfig('socket.request.max.bytes', 'int', 104_857_600, 'Maximum size of a request, up to 100 MiB.', {
+  defineConfig('socket.request.max.bytes', 'int', 104_857_600, 'Maximum size of a request. A value above 100 MiB counts as 100 MiB.', {
     rule: atLeast(1),
     substitution: nearestIn(1, 104_857_600),
   }),
@@ -512,7 +512,7 @@ const requestConfigs = [
     'test.timing.enable',
     'boolean',
     false,
-    'Whether the broker shortens the waits that slow tests down. An empty fetch ends after 10 to 500 ms, unless it asks for more than one byte. By default, members of consumer, share and streams groups then send heartbeats every 200 ms, and a new streams group does not wait for more members. Test clusters set it to true.',
+    'Whether the broker shortens the waits that slow tests down. An empty fetch ends after 10 to 500 ms, unless it asks for more than one byte. By default, members of consumer, share and streams groups then send heartbeats every 500 ms, and a new streams group does not wait for more members. Test clusters set it to true.',
   ),
   defineConfig('fetch.max.bytes', 'int', 57_671_680, 'Maximum bytes of records in a fetch response.', { rule: atLeast(1024) }),
   defineConfig('max.incremental.fetch.session.cache.slots', 'int', 1000, 'Maximum number of fetch sessions.', { rule: atLeast(0) }),

@@ -21,9 +21,9 @@ const replicationFactorConfigs = [
 
 /** The defaults with `test.timing.enable`. Members of these groups learn of a new assignment with their next heartbeat. */
 const testTimingDefaults: ReadonlyMap<string, string> = new Map<keyof BrokerValues, string>([
-  ['group.consumer.heartbeat.interval.ms', '200'],
-  ['group.share.heartbeat.interval.ms', '200'],
-  ['group.streams.heartbeat.interval.ms', '200'],
+  ['group.consumer.heartbeat.interval.ms', '500'],
+  ['group.share.heartbeat.interval.ms', '500'],
+  ['group.streams.heartbeat.interval.ms', '500'],
   ['group.streams.initial.rebalance.delay.ms', '0'],
 ]);
 
