@@ -1,4 +1,5 @@
 import { atLeast, defineConfig, listOfWords, nearestIn, oneOfInAnyCase, onlyElements, positiveIn } from './definition.ts';
+import { minSegmentBytes } from './topic-configs.ts';
 
 const withoutEffect = { effect: 'inert' } as const;
 
@@ -18,6 +19,7 @@ export const coordinatorConfigs = [
   ),
   defineConfig('offsets.topic.segment.bytes', 'int', 104_857_600, 'Segment size of __consumer_offsets.', {
     rule: atLeast(1),
+    substitution: nearestIn(minSegmentBytes),
   }),
   defineConfig(
     'offsets.commit.timeout.ms',
@@ -79,6 +81,7 @@ export const coordinatorConfigs = [
   ),
   defineConfig('transaction.state.log.segment.bytes', 'int', 104_857_600, 'Segment size of __transaction_state.', {
     rule: atLeast(1),
+    substitution: nearestIn(minSegmentBytes),
   }),
   defineConfig('transaction.max.timeout.ms', 'int', 900_000, 'Maximum transaction timeout that a producer can request, in milliseconds.', {
     rule: atLeast(1),

@@ -1,4 +1,5 @@
 import { atLeast, defineConfig, nearestIn } from './definition.ts';
+import { minSegmentBytes } from './topic-configs.ts';
 
 const number = <Name extends string>(name: Name, value: number, doc: string) => defineConfig(name, 'int', value, doc, { rule: atLeast(1) });
 
@@ -63,7 +64,10 @@ export const shareConfigs = [
     'min.insync.replicas of __share_group_state. No effect: it has the same default as other topics.',
     { rule: atLeast(1), effect: 'inert' },
   ),
-  number('share.coordinator.state.topic.segment.bytes', 104_857_600, 'Segment size of __share_group_state.'),
+  defineConfig('share.coordinator.state.topic.segment.bytes', 'int', 104_857_600, 'Segment size of __share_group_state.', {
+    rule: atLeast(1),
+    substitution: nearestIn(minSegmentBytes),
+  }),
   number(
     'share.coordinator.state.topic.prune.interval.ms',
     300_000,

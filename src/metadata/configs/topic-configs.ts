@@ -13,6 +13,9 @@ import {
 } from './definition.ts';
 import { schemaDefinitions } from './schema-configs.ts';
 
+/** The smallest segment.bytes of any topic, as in Apache Kafka. */
+export const minSegmentBytes = 1_048_576;
+
 /** The topic config that reserves a topic for `restore --topic`. */
 export const restoreInProgress = 'restore.in.progress';
 
@@ -308,7 +311,7 @@ const definitions = [
     },
   ),
   defineConfig('segment.bytes', 'int', 1_073_741_824, 'Maximum size of a segment before a new one is rolled.', {
-    rule: atLeast(1_048_576),
+    rule: atLeast(minSegmentBytes),
     synonyms: ['log.segment.bytes'],
   }),
   defineConfig(
