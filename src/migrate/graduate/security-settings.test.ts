@@ -38,9 +38,9 @@ test('a listener that accepts only tokens does not get logins with passwords', (
   expect(findTokenOnlySettings(convert({ [name]: 'OAUTHBEARER' }).settings)).toEqual([name]);
 });
 
-test('an SSL listener still requires certificates after adopt has given it logins', () => {
+test.each(['required', 'required '])('an SSL listener with "%s" still requires certificates after adopt has given it logins', (text) => {
   const own = new Map([
-    ['ssl.client.auth', 'required'],
+    ['ssl.client.auth', text],
     ['listener.name.clients.ssl.client.auth', 'none'],
   ]);
 

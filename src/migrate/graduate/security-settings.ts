@@ -3,7 +3,7 @@
  * silently loses its authentication.
  */
 import { basename } from 'node:path';
-import type { EndpointImage } from '#metadata';
+import { type EndpointImage, readConfig } from '#metadata';
 import { isSecured, protocols, scramMechanisms } from './kafka-properties.ts';
 
 type Settings = ReadonlyMap<string, string>;
@@ -68,7 +68,7 @@ export function securityAfterAdopt(own: Settings, first: EndpointImage, newName:
   const settings = new Map<string, string>();
   const removed: string[] = [];
   // The new listener has logins, so the general setting no longer applies to it.
-  if (protocols[first.securityProtocol] === 'SSL' && own.get('ssl.client.auth') === 'required')
+  if (protocols[first.securityProtocol] === 'SSL' && readConfig('broker', own, 'ssl.client.auth') === 'required')
     settings.set(nameFor(newName, 'ssl.client.auth'), 'required');
   for (const [name, value] of own) {
     const { listener, setting } = splitName(name);
