@@ -58,12 +58,14 @@ export class BodyMemory {
 /**
  * Counts the bodies of HTTP requests and responses in the memory budget. While the memory for HTTP is used up, a large request waits before
  * its body is read. After {@link HttpLimits.memoryTimeoutMs}, the client gets status 503. A large response is replaced by status 503
- * immediately, unless it has the results of written records.
+ * immediately, unless it has the results of written records, or needs no more memory than its request has waited for.
  */
 export function limitBodyMemory(application: FastifyInstance, { memory, clock, limits }: BodyMemoryOptions): void {
   const owners = new OwnerShares(memory);
+  const reservationOf = (request: FastifyRequest) =>
+    isStreamed(request) ? 0 : bodyBytesOf(request.headers, limits.bodyBytes) * copiesOfRequest;
   application.addHook('onRequest', (request, reply, done) => {
-    const bytes = isStreamed(request) ? 0 : bodyBytesOf(request.headers, limits.bodyBytes) * copiesOfRequest;
+    const bytes = reservationOf(request);
     if (bytes < minCountedBytes) {
       done();
       return;
@@ -89,7 +91,7 @@ export function limitBodyMemory(application: FastifyInstance, { memory, clock, l
     const bytes = length * copiesOfResponse;
     if (length <= smallBodyBytes) {
       done();
-    } else if (owners.isFull(request) && route?.quota !== 'produced') {
+    } else if (owners.isFull(request) && route?.quota !== 'produced' && bytes > reservationOf(request)) {
       const problem = memoryUsedUpError('Retry later.');
       reply.code(problem.status).headers(problem.headers).header('content-type', problems.contentType).removeHeader('content-length');
       done(null, problems.serialize(problem));

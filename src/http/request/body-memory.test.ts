@@ -1,0 +1,25 @@
+import { fastify } from 'fastify';
+import { expect, onTestFinished, test } from 'vitest';
+import { NodeClock } from '#platform';
+import { MemoryBudget } from '#transport';
+import { defaultHttpLimits } from '../server/http-limits.ts';
+import { limitBodyMemory } from './body-memory.ts';
+
+test.each([
+  { responseBytes: 100_000, status: 200 },
+  { responseBytes: 200_000, status: 503 },
+])('if the memory fills during a request of 100 KB, a response of $responseBytes bytes gets $status', async ({ responseBytes, status }) => {
+  const memory = new MemoryBudget(2 ** 25).http;
+  const application = fastify();
+  onTestFinished(() => application.close());
+  limitBodyMemory(application, { memory, clock: new NodeClock(), limits: defaultHttpLimits });
+  application.post('/', async (request) => {
+    Object.assign(request, { api: { problems: { contentType: 'text/plain', serialize: String } } });
+    memory.add(memory.limitBytes);
+    return 'x'.repeat(responseBytes);
+  });
+
+  const response = await application.inject({ method: 'POST', url: '/', payload: { schema: 'x'.repeat(100_000) } });
+
+  expect(response.statusCode).toBe(status);
+});
