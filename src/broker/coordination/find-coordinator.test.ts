@@ -70,8 +70,8 @@ test('the first FindCoordinator request creates __consumer_offsets with the conf
   ]);
 });
 
-test('__transaction_state is created with unclean leader election disabled, even if the cluster default enables it', async () => {
-  const broker = await TestBroker.start({ properties: { 'unclean.leader.election.enable': 'true' } });
+test('__transaction_state is created with its minimum ISR, and without the cluster default for unclean leader elections', async () => {
+  const broker = await TestBroker.start({ properties: { 'unclean.leader.election.enable': 'true', 'transaction.state.log.min.isr': '3' } });
   broker.features.coordinators.add('transaction', transactionsTopic, { becomeLeader: () => {}, resign: () => {} });
   broker.onSend = () => new Promise(() => {});
 
@@ -79,6 +79,7 @@ test('__transaction_state is created with unclean leader election disabled, even
 
   const [created] = (broker.sent[0]!.request as CreateTopicsRequest).topics;
   expect(created!.configs).toContainEqual({ name: 'unclean.leader.election.enable', value: 'false' });
+  expect(created!.configs).toContainEqual({ name: 'min.insync.replicas', value: '3' });
 });
 
 test('FindCoordinator retries the creation of __consumer_offsets if an earlier request failed to create it', async () => {

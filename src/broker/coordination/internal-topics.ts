@@ -1,7 +1,7 @@
 type ConfigPrefix = 'offsets.topic' | 'transaction.state.log' | 'share.coordinator.state.topic';
 
 /**
- * An internal topic that stores the state of a coordinator. `partitions`, `replicationFactor` and `segmentBytes` are names of broker
+ * An internal topic that stores the state of a coordinator. Most fields are names of broker
  * configs, such as `offsets.topic.num.partitions`.
  */
 export interface InternalTopic {
@@ -9,6 +9,7 @@ export interface InternalTopic {
   readonly partitions: `${ConfigPrefix}.num.partitions`;
   readonly replicationFactor: `${ConfigPrefix}.replication.factor`;
   readonly segmentBytes: `${ConfigPrefix}.segment.bytes`;
+  readonly minIsr?: `${Exclude<ConfigPrefix, 'offsets.topic'>}.min.isr`;
   /** Topic configs whose values do not depend on broker configs. */
   readonly configs: Readonly<Record<string, string>>;
 }
@@ -26,6 +27,7 @@ export const transactionsTopic: InternalTopic = {
   partitions: 'transaction.state.log.num.partitions',
   replicationFactor: 'transaction.state.log.replication.factor',
   segmentBytes: 'transaction.state.log.segment.bytes',
+  minIsr: 'transaction.state.log.min.isr',
   // Disable unclean leader elections, because they could commit a transaction in some partitions and abort it in others.
   configs: { 'cleanup.policy': 'compact', 'compression.type': 'uncompressed', 'unclean.leader.election.enable': 'false' },
 };
@@ -35,6 +37,7 @@ export const shareStateTopic: InternalTopic = {
   partitions: 'share.coordinator.state.topic.num.partitions',
   replicationFactor: 'share.coordinator.state.topic.replication.factor',
   segmentBytes: 'share.coordinator.state.topic.segment.bytes',
+  minIsr: 'share.coordinator.state.topic.min.isr',
   // The share coordinator deletes old records itself.
   configs: { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'compression.type': 'uncompressed' },
 };

@@ -125,7 +125,13 @@ export class TopicCreator {
 
   #createInternalTopic(topic: InternalTopic): Promise<unknown> {
     const read = this.#options.configs.ofBroker(this.#options.image());
-    const configs = { ...topic.configs, 'segment.bytes': String(read(topic.segmentBytes)) };
+    // Up to 2, the topic keeps the default of other topics, which rises when the cluster grows.
+    const minIsr = topic.minIsr === undefined ? 0 : read(topic.minIsr);
+    const configs = {
+      ...topic.configs,
+      'segment.bytes': String(read(topic.segmentBytes)),
+      ...(minIsr > 2 && { 'min.insync.replicas': String(minIsr) }),
+    };
     const wanted = {
       name: topic.name,
       numPartitions: read(topic.partitions),

@@ -52,7 +52,7 @@ async function announce(gateway: Gateway, { cluster }: GatewaySettings, asJson: 
 async function startGateway(settings: GatewaySettings, platform: Platform): Promise<Gateway> {
   const { cluster, hosts, port, access, properties } = settings;
   try {
-    checkBrokerProperties(properties);
+    for (const warning of checkBrokerProperties(properties)) platform.log.warn({}, warning);
     return await Gateway.start({ platform, cluster, hosts, port, access, tls: await loadCertificate(settings, platform) });
   } catch (error) {
     if (error instanceof KafkaError && error.errorName === 'INVALID_CONFIG')

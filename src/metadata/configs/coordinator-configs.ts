@@ -76,8 +76,8 @@ export const coordinatorConfigs = [
     'transaction.state.log.min.isr',
     'int',
     2,
-    'min.insync.replicas of __transaction_state. No effect: it has the same default as other topics.',
-    { rule: atLeast(1), ...withoutEffect },
+    'min.insync.replicas of __transaction_state. With 1 or 2, it has the same default as other topics.',
+    { rule: atLeast(1) },
   ),
   defineConfig('transaction.state.log.segment.bytes', 'int', 104_857_600, 'Segment size of __transaction_state.', {
     rule: atLeast(1),

@@ -61,8 +61,8 @@ export const shareConfigs = [
     'share.coordinator.state.topic.min.isr',
     'short',
     2,
-    'min.insync.replicas of __share_group_state. No effect: it has the same default as other topics.',
-    { rule: atLeast(1), effect: 'inert' },
+    'min.insync.replicas of __share_group_state. With 1 or 2, it has the same default as other topics.',
+    { rule: atLeast(1) },
   ),
   defineConfig('share.coordinator.state.topic.segment.bytes', 'int', 104_857_600, 'Segment size of __share_group_state.', {
     rule: atLeast(1),
