@@ -22,6 +22,7 @@ interface Client {
   readonly connection: ClientConnection;
   readonly broker: number;
   readonly clientId: string;
+  readonly connectedAt: Moment;
   /** The topics that it has written or read. */
   readonly topics: Set<string>;
   /** The partitions of its fetch session, as `topic-partition`. */
@@ -35,6 +36,8 @@ interface Client {
 
 interface Member {
   client: Client;
+  /** When it sent its last request. */
+  seenAt: Moment;
   /** When it got its first and its current assignment. Infinite while it waits for one. */
   firstAssignedAt: Moment;
   assignedAt: Moment;
@@ -65,6 +68,8 @@ export class ClientActivity {
   readonly #clients = new Map<ClientConnection, Client>();
   readonly #members = new BoundedMap<string, Member>(maxEntries);
   readonly #topicsCreatedAt = new BoundedMap<string, Moment>(maxEntries);
+  /** When each group last got a new member. */
+  readonly #newMemberAt = new BoundedMap<string, Moment>(maxEntries);
   #now: Moment = 0;
 
   /** @param topicOf returns the name of the topic with this id */
@@ -108,12 +113,24 @@ export class ClientActivity {
   /** Whether the client of a group member is still there. */
   presenceOf(groupId: string, memberId: string): Presence {
     const clients = [...this.#clients.values()];
-    const client = this.#members.get(memberId)?.client ?? clients.find(({ joiningGroup }) => joiningGroup === groupId);
-    return client === undefined ? 'gone' : this.#presenceOf(client);
+    const member = this.#members.get(memberId);
+    const client = member?.client ?? clients.find(({ joiningGroup }) => joiningGroup === groupId);
+    const presence = client === undefined ? 'gone' : this.#presenceOf(client);
+    if (presence !== 'gone' || member === undefined) return presence;
+    // Look for other signs of life, because librdkafka itself closes the connection to its coordinator after a broker has failed.
+    const isSignOfLife = ({ clientId, connectedAt, fetchedAt }: Client) =>
+      clientId === member.client.clientId && [connectedAt, ...fetchedAt.values()].some((moment) => moment > member.seenAt);
+    return this.#present().some(isSignOfLife) ? 'lost' : 'gone';
+  }
+
+  /** Whether a new member has begun to join the group since the last request of this one. */
+  hasSuccessor(groupId: string, memberId: string): boolean {
+    if (this.#connected().some(({ joiningGroup }) => joiningGroup === groupId)) return true;
+    return (this.#newMemberAt.get(groupId) ?? 0) > (this.#members.get(memberId)?.seenAt ?? this.#now);
   }
 
   /**
-   * Counts the connections with a member's client id that have fetched a partition since the member got its assignment.
+   * Counts the open connections with a member's client id that have fetched a partition since the member got its assignment.
    * @returns undefined for a member without a Kafka connection, such as one of the HTTP API
    */
   countFetchers(memberId: string, partition: string): number | undefined {
@@ -121,7 +138,7 @@ export class ClientActivity {
     if (member === undefined) return undefined;
     const hasFetched = ({ clientId, fetchedAt }: Client) =>
       clientId === member.client.clientId && (fetchedAt.get(partition) ?? 0) > member.assignedAt;
-    return this.#present().filter(hasFetched).length;
+    return this.#connected().filter(hasFetched).length;
   }
 
   /** The topics that clients have written or read, and those that a client has created before one of these members began to consume. */
@@ -142,6 +159,10 @@ export class ClientActivity {
     }
   }
 
+  #connected(): Client[] {
+    return [...this.#clients.values()].filter((client) => this.#presenceOf(client) === 'connected');
+  }
+
   #present(): Client[] {
     return [...this.#clients.values()].filter((client) => this.#presenceOf(client) !== 'gone');
   }
@@ -153,7 +174,15 @@ export class ClientActivity {
   }
 
   #add(broker: number, { connection, clientId }: InterceptedRequest): Client {
-    const client: Client = { connection, broker, clientId: clientId ?? '', topics: new Set(), session: new Set(), fetchedAt: new Map() };
+    const client: Client = {
+      connection,
+      broker,
+      clientId: clientId ?? '',
+      connectedAt: ++this.#now,
+      topics: new Set(),
+      session: new Set(),
+      fetchedAt: new Map(),
+    };
     this.#clients.set(connection, client);
     connection.onClose(() => {
       if (!connection.isClosedByClient) client.lostAt ??= this.#clock.monotonic();
@@ -186,14 +215,18 @@ export class ClientActivity {
     const memberId = response?.memberId || request.memberId;
     if (api === 'JoinGroup') client.joiningGroup = memberId || response ? undefined : groupId;
     if (api !== 'OffsetCommit' && !this.#members.has(memberId ?? '')) {
+      if (memberId) this.#newMemberAt.set(groupId, this.#now);
       this.onNewMember.get(groupId)?.();
       this.onNewMember.delete(groupId);
     }
     if (!memberId) return;
     const never = Number.POSITIVE_INFINITY;
-    const member = this.#members.get(memberId) ?? { client, firstAssignedAt: never, assignedAt: never };
+    const member = this.#members.get(memberId) ?? { client, seenAt: this.#now, firstAssignedAt: never, assignedAt: never };
     this.#members.set(memberId, member);
-    if (response === undefined) member.client = client;
+    if (response === undefined) {
+      member.client = client;
+      member.seenAt = this.#now;
+    }
     if (api === 'JoinGroup' && response === undefined) member.assignedAt = never;
     if (!response?.assignment && !response?.activeTasks) return;
     member.assignedAt = ++this.#now;

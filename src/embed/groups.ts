@@ -39,8 +39,9 @@ async function resetGroup(cluster: DirectCluster, clients: ClientActivity, group
       group,
       lost.filter((member) => presenceOf(member) !== 'connected'),
     );
+  if (lost.some(({ memberId }) => clients.hasSuccessor(groupId, memberId))) await removeLost();
   // After a failure, the session timeout still removes them.
-  if (lost.length > 0) clients.onNewMember.set(groupId, () => void removeLost().catch(ignoreError));
+  else if (lost.length > 0) clients.onNewMember.set(groupId, () => void removeLost().catch(ignoreError));
   return [...connected, ...lost];
 }
 

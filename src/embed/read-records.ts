@@ -131,6 +131,8 @@ class TopicRecordReader {
   }
 
   async #add(position: LogPosition, fetched: FetchedPartition): Promise<void> {
+    // Brokers skip the records that a reset has deleted, and report no gap.
+    if (position.offset < fetched.logStartOffset) position.offset = fetched.logStartOffset;
     for (const { records, nextOffset } of await decodeBatches(this.#cluster, fetched, position.offset)) {
       const { topic, partition } = position;
       for (const record of records) this.records.push(readRecord(topic, partition, record, await this.#decoder.decode(topic, record)));

@@ -79,6 +79,7 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
     await cluster.reset();
 
     expect([await cluster.waitFor.group('billing', 'stable'), (await get('topics/bills'))['id']]).toEqual(before);
+    expect(await cluster.records('bills', { from: 0 })).toEqual([]);
     expect(await cluster.produce('bills', 'new')).toMatchObject([{ offset: 1n }]);
     expect(await cluster.produce('orders', { value: 'new', partition: 0 })).toMatchObject([{ offset: 0n }]);
     await cluster.waitFor.lag('billing', 0);
@@ -216,6 +217,50 @@ test('a member that a fault has disconnected survives a reset, but does not bloc
   expect(await cluster.report()).toContain('1 member');
   using next = connect(cluster);
   expect((await next.send(joinGroup, joinStatic('b'))).members).toMatchObject([{ groupInstanceId: 'b' }]);
+});
+
+test('a reset removes a disconnected member whose successor has already begun to join', async () => {
+  await using cluster = await startCluster();
+  using old = connect(cluster);
+  await old.send(joinGroup, joinStatic('a'));
+  cluster.inject({ api: 'JoinGroup', drop: true, times: 1 });
+  await expect(old.send(joinGroup, joinStatic('a'))).rejects.toThrow();
+  using next = connect(cluster);
+  const join = { ...joinStatic('b'), groupInstanceId: null };
+  const { memberId } = await next.send(joinGroup, join);
+
+  await cluster.reset();
+
+  expect((await next.send(joinGroup, { ...join, memberId })).members).toMatchObject([{ memberId }]);
+});
+
+test('a reset keeps a member whose client has replaced its connection', async () => {
+  await using cluster = await startCluster();
+  {
+    using first = connect(cluster);
+    await first.send(joinGroup, joinStatic('a'));
+  }
+  using second = connect(cluster);
+  await second.send(metadata, { topics: [] });
+
+  await cluster.reset();
+
+  expect(await cluster.report()).toContain('1 member');
+});
+
+test('after a restart of the broker, the wait for a group needs a new fetch', async () => {
+  await using cluster = await startCluster({ topics: ['orders'] });
+  using client = connect(cluster);
+  const join = { groupId: 'billing', ...joining, rebalanceTimeoutMs: 1000, topicPartitions: [] };
+  const { topicId } = (await client.send(consumerGroupHeartbeat, join)).assignment!.topicPartitions[0]!;
+  const topics = [{ topicId, partitions: [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1000 }] }];
+  await client.send(fetchApi, { maxWaitMs: 0, minBytes: 0, topics });
+  await cluster.waitFor.group('billing', 'stable');
+
+  await cluster.broker(1).kill();
+  await cluster.reset();
+
+  await expect(cluster.waitFor.group('billing', 'stable', { timeout: 20 })).rejects.toThrow('has not fetched orders-0');
 });
 
 test.each<{ minBytes: number; config: Record<string, boolean>; isEarly: boolean }>([
