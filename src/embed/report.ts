@@ -32,7 +32,7 @@ export async function reportState(cluster: DirectCluster, brokers: readonly Embe
         positions,
         ([name, { first, last }]) => `${name} ${first === last ? `at offset ${first}` : `from offset ${first} to ${last}`}`,
       );
-      return `client ${clientId} fetched ${shorten(ranges).join(', ') || 'nothing new'}`;
+      return `client ${clientId} fetched ${shorten(ranges.sort()).join(', ') || 'nothing new'}`;
     }),
     Array.from(clients.errors, ([text, count]) => (count === 1 ? text : `${text} (${count} times)`)).reverse(),
   ];

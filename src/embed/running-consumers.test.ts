@@ -18,8 +18,9 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
   const clients: Pick<Consumer, 'disconnect'>[] = [];
 
   beforeAll(async () => {
-    const prices = { configs: { 'cleanup.policy': 'compact' }, records: [{ key: 'tea', value: '3' }] };
-    cluster = await startCluster({ brokers, topics: { orders: 3, bills: 1, prices } });
+    // kafkajs sleeps for 5 s if a broker leads none of its partitions.
+    const prices = { partitions: brokers, configs: { 'cleanup.policy': 'compact' }, records: [{ key: 'tea', value: '3' }] };
+    cluster = await startCluster({ brokers, topics: { orders: 3, bills: brokers, prices } });
     kafka = new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING });
   });
   afterEach(async () => {
@@ -44,6 +45,11 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
   }
 
   const get = async (path: string) => (await fetch(`${cluster.httpUrl}/v1/${path}`)).json() as Promise<Record<string, unknown>>;
+  const writeBills = (...values: string[]) =>
+    cluster.produce(
+      'bills',
+      values.map((value) => ({ value, partition: 0 })),
+    );
   const valuesOf = async (topic: string) => (await cluster.records(topic)).map(({ value }) => value);
 
   test('after the wait for a group, the next record reaches it, also if another group with the same client id reads the topic', async () => {
@@ -80,7 +86,7 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
 
     expect([await cluster.waitFor.group('billing', 'stable'), (await get('topics/bills'))['id']]).toEqual(before);
     expect(await cluster.records('bills', { from: 0 })).toEqual([]);
-    expect(await cluster.produce('bills', 'new')).toMatchObject([{ offset: 1n }]);
+    expect(await writeBills('new')).toMatchObject([{ offset: 1n }]);
     expect(await cluster.produce('orders', { value: 'new', partition: 0 })).toMatchObject([{ offset: 0n }]);
     await cluster.waitFor.lag('billing', 0);
     expect([seen, await valuesOf('bills')]).toEqual([['old', 'new'], ['new']]);
@@ -89,13 +95,13 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
   test('a consumer that is behind at a reset skips the deleted records, and gets the new ones', async () => {
     const blocked = Promise.withResolvers<void>();
     const { seen } = await consume('billing', 'bills', () => blocked.promise);
-    await cluster.produce('bills', 'in progress');
+    await writeBills('in progress');
     await expect.poll(() => seen).toHaveLength(1);
-    await cluster.produce('bills', ['unread', 'unread']);
+    await writeBills('unread', 'unread');
 
     await cluster.reset();
     await cluster.waitFor.lag('billing', 0);
-    await cluster.produce('bills', 'new');
+    await writeBills('new');
     blocked.resolve();
 
     await cluster.waitFor.lag('billing', 0);
@@ -134,23 +140,23 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
 
   test('after the application has stopped, a reset deletes its group, and its topics start at 0', async () => {
     const { consumer } = await consume('billing', 'bills');
-    await cluster.produce('bills', 'old');
+    await writeBills('old');
     await consumer.disconnect();
 
     await cluster.reset();
 
     expect(await get('groups/billing')).toMatchObject({ status: 404 });
-    expect(await cluster.produce('bills', 'new')).toMatchObject([{ offset: 0n }]);
+    expect(await writeBills('new')).toMatchObject([{ offset: 0n }]);
   });
 
   test('the report names the wait, the records, the group, its position and the errors of clients', async () => {
-    await cluster.produce('bills', 'too early');
+    await writeBills('too early');
     cluster.inject({ api: 'FindCoordinator', error: 'COORDINATOR_NOT_AVAILABLE', times: 1 });
     await consume('billing', 'bills');
     const waiting = cluster.records('auto-created', { n: 1 });
 
     await expect
-      .poll(() => cluster.report())
+      .poll(async () => (await cluster.report()).replace(/, bills-[12] at offset 0/g, ''))
       .toBe(`State of the Kafka cluster:
   still waiting for the records of topic auto-created: topic auto-created does not exist
   topic bills: 1 record
