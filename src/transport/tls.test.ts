@@ -238,6 +238,18 @@ test('a client that does not complete its TLS handshake in time is disconnected,
   await expect.poll(() => kafka.connectionCount).toBe(0);
 });
 
+test('a client that gives up during its TLS handshake is disconnected without a timeout', async () => {
+  const { port, kafka, lines } = await startServer({}, { clock: new FakeClock() });
+
+  net
+    .connect(port, '127.0.0.1')
+    .end(Buffer.from([0x16, 3, 1, 0x3f, 0xff]))
+    .resume();
+
+  await expect.poll(() => lines.join()).toContain('closed the connection during the handshake');
+  expect(kafka.connectionCount).toBe(0);
+});
+
 test('new connections use the new certificate after an update, and open connections stay open', async () => {
   const { port, server } = await startServer();
   const open = tls.connect({ host: '127.0.0.1', port, ca: authority.cert });

@@ -36,6 +36,8 @@ export class TlsServer {
   /** Starts a handshake. Unread bytes of the client must have been unshifted onto the socket. */
   accept(socket: Socket, handshake: Handshake): void {
     this.#handshakes.set(socket, handshake);
+    // A client that ends its side during the handshake has given up. Later, it may still wait for responses.
+    socket.allowHalfOpen = false;
     this.#server.emit('connection', socket);
   }
 
@@ -43,6 +45,7 @@ export class TlsServer {
     const { clientAuth } = settings;
     const server = createNodeTlsServer(settings);
     server.on('secureConnection', (socket) => {
+      socket.allowHalfOpen = true;
       const handshake = this.#takeHandshake(socket);
       const x509 = clientAuth === 'none' ? undefined : socket.getPeerX509Certificate();
       if (x509 === undefined || (!socket.authorized && clientAuth === 'optional')) {
