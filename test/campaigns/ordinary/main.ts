@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util';
 import type { Program } from '../../compatibility/clients/programs.ts';
 import { type Layout, layouts, startCluster } from './clusters.ts';
 import { addTopic, runSituation } from './run-situation.ts';
-import { failuresOnKafka, programs, type Situation, situations, waitingMsOf } from './situations.ts';
+import { failuresOnKafka, programs, type Situation, situations, waitingMsOf, withLogins } from './situations.ts';
 
 const clients = Object.entries(programs).map(([name, program]) => ({ name, program }));
 const namesOf = (choices: readonly { name: string }[]) => choices.map(({ name }) => name).join(', ');
@@ -53,7 +53,8 @@ async function runOnCluster(layout: Layout): Promise<void> {
     if (known !== undefined) console.log(`${name} fails on Apache Kafka: ${known.reason}`);
     if (known !== undefined && !values.kafka) return;
     const startedAt = performance.now();
-    const failure = await runSituation(cluster, situation, program, topic).catch((error: Error) => error);
+    const sized = layout.isSecure ? withLogins(situation, program.client) : situation;
+    const failure = await runSituation(cluster, sized, program, topic).catch((error: Error) => error);
     console.log(`${failure ? 'FAILED' : 'ok'} ${name}, ${Math.round((performance.now() - startedAt) / 1_000)} s`);
     if (!failure) return;
     console.log(failure.message.replace(/^/gm, '    '));

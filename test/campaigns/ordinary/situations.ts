@@ -49,6 +49,14 @@ export const situations: readonly Situation[] = [
   { ...usual, name: 'crowd', instances: 100, records: 1, consumersStart: 'with producers', isBusy: true },
 ];
 
+/**
+ * Reduces a crowd to what two cores can log in. With 200 clients, TLS and SCRAM, kafkajs, platformatic, Java and kafka-go exceed their own
+ * timeouts on Apache Kafka too.
+ */
+export function withLogins(situation: Situation, client: string): Situation {
+  return client === 'librdkafka' ? situation : { ...situation, instances: Math.min(situation.instances, 20) };
+}
+
 /** Returns how long the programs of a situation do nothing on purpose. */
 export function waitingMsOf({ pausesMs, firstRecordMs }: Situation): number {
   return pausesMs.reduce((sum, pauseMs) => sum + pauseMs, firstRecordMs);
@@ -57,5 +65,4 @@ export function waitingMsOf({ pausesMs, firstRecordMs }: Situation): number {
 /** The runs that fail on Apache Kafka too, on two busy cores. The name of a run is `CLUSTER SITUATION CLIENT`. */
 export const failuresOnKafka: readonly { readonly runs: RegExp; readonly reason: string }[] = [
   { runs: /secure partitions kafka-go$/, reason: 'a Reader logs in for all partitions at once, which exceeds its own dial timeout' },
-  { runs: /secure crowd platformatic$/, reason: '100 clients in one process exceed their own connect timeout' },
 ];
