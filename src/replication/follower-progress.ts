@@ -60,6 +60,7 @@ export class FollowerProgress {
 
   /** Milliseconds since the follower last had all records of the leader; 0 if it has them now. */
   lagMs(leaderLogEndOffset: bigint, now: number): number {
-    return this.logEndOffset >= leaderLogEndOffset ? 0 : now - this.#caughtUpAt;
+    // An empty log needs no fetch. The followers of a large new topic may still be creating their logs.
+    return this.logEndOffset >= leaderLogEndOffset || leaderLogEndOffset === 0n ? 0 : now - this.#caughtUpAt;
   }
 }

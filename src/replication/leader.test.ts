@@ -67,6 +67,13 @@ describe('high watermark of a leader', () => {
     expect([before, leader.committedOffset(ends, late)]).toEqual([2n, 10n]);
   });
 
+  test('followers that have not fetched a new partition stay in the ISR until it has records', () => {
+    const leader = createLeader({ isr: [1, 2, 3] });
+
+    expect(leader.proposeShrinkage(log({ logEndOffset: 0n }), 10 * lagMs)).toBeUndefined();
+    expect(leader.proposeShrinkage(log({ logEndOffset: 1n }), 10 * lagMs)).toBeDefined();
+  });
+
   test('the high watermark does not advance while the ISR is smaller than min.insync.replicas (P8)', () => {
     const leader = createLeader({ isr: [1] }, { minInsyncReplicas: () => 2 });
     const ends = log({ logEndOffset: 10n, flushedOffset: 10n });
