@@ -130,17 +130,18 @@ describe('test runners', { timeout: 220_000 }, () => {
   });
 });
 
-test('the package installs beside Vitest 2, and the documented example passes there', { timeout: 400_000 }, async () => {
+test('the package installs beside Vitest 2, and the documented example passes there, also with jsdom', { timeout: 400_000 }, async () => {
   const cwd = mkdtempSync(join(project, 'vitest-2-'));
   cpSync(join(root, 'examples', 'vitest'), cwd, { recursive: true });
   const manifest = JSON.parse(readFileSync(join(cwd, 'package.json'), 'utf8')) as { devDependencies: object };
-  Object.assign(manifest.devDependencies, { 'kafka-lite-cluster': `file:${inject('tarball')}`, vitest: '2.1.9' });
+  Object.assign(manifest.devDependencies, { 'kafka-lite-cluster': `file:${inject('tarball')}`, vitest: '2.1.9', jsdom: '26.1.0' });
   writeFileSync(join(cwd, 'package.json'), JSON.stringify(manifest));
   await runSuccessfully('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund'], { cwd, timeoutMs: 300_000 });
 
-  const printed = await runSuccessfully(process.execPath, [join('node_modules', 'vitest', 'vitest.mjs'), 'run'], { cwd, env });
-
-  expect(printed).toMatch(/v2\.1\.9.*Tests +\d+ passed/s);
+  for (const environment of ['node', 'jsdom']) {
+    const args = [join('node_modules', 'vitest', 'vitest.mjs'), 'run', `--environment=${environment}`];
+    expect(await runSuccessfully(process.execPath, args, { cwd, env })).toMatch(/v2\.1\.9.*Tests +\d+ passed/s);
+  }
 });
 
 describe('a program that esbuild has bundled', { timeout: 120_000 }, () => {
