@@ -47,9 +47,10 @@ export class FollowerProgress {
 
   /**
    * Called before the leader appends records at `leaderLogEndOffset`. If the follower has all earlier records, it counts as caught up at
-   * the time of the latest fetch in its fetch session.
+   * the time of the latest fetch in its fetch session. The first record of a log gives each follower the full lag time.
    */
-  beforeAppend(leaderLogEndOffset: bigint): void {
+  beforeAppend(leaderLogEndOffset: bigint, now: number): void {
+    if (leaderLogEndOffset === 0n) this.#caughtUpAt = now;
     if (this.logEndOffset >= leaderLogEndOffset) this.#caughtUpAt = Math.max(this.#caughtUpAt, this.#session.lastUsed);
   }
 

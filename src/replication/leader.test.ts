@@ -67,11 +67,13 @@ describe('high watermark of a leader', () => {
     expect([before, leader.committedOffset(ends, late)]).toEqual([2n, 10n]);
   });
 
-  test('followers that have not fetched a new partition stay in the ISR until it has records', () => {
+  test('followers that have not fetched a new partition begin to lag with its first record', () => {
     const leader = createLeader({ isr: [1, 2, 3] });
 
     expect(leader.proposeShrinkage(log({ logEndOffset: 0n }), 10 * lagMs)).toBeUndefined();
-    expect(leader.proposeShrinkage(log({ logEndOffset: 1n }), 10 * lagMs)).toBeDefined();
+    leader.beforeAppend(0n, 10 * lagMs);
+    expect(leader.proposeShrinkage(log({ logEndOffset: 1n }), 11 * lagMs)).toBeUndefined();
+    expect(leader.proposeShrinkage(log({ logEndOffset: 1n }), 12 * lagMs)).toBeDefined();
   });
 
   test('the high watermark does not advance while the ISR is smaller than min.insync.replicas (P8)', () => {
@@ -187,7 +189,7 @@ describe('ISR shrinkage', () => {
     );
     session.lastUsed = lastUsed;
 
-    leader.beforeAppend(10n);
+    leader.beforeAppend(10n, 0);
 
     expect(leader.proposeShrinkage(log({ logEndOffset: 11n }), 5 * lagMs + 1) !== undefined).toBe(result === 'leaves');
   });

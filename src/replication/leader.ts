@@ -189,8 +189,8 @@ export class Leader {
   }
 
   /** Called before records are appended at `endOffset`; see {@link FollowerProgress.beforeAppend}. */
-  beforeAppend(endOffset: bigint): void {
-    for (const progress of this.#followers.values()) progress.beforeAppend(endOffset);
+  beforeAppend(endOffset: bigint, now: number): void {
+    for (const progress of this.#followers.values()) progress.beforeAppend(endOffset, now);
   }
 
   /**

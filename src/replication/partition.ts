@@ -610,7 +610,7 @@ export class Partition {
       this.log.assertAcceptsRecords();
       throw new KafkaError('NOT_ENOUGH_REPLICAS', this.#isrTooSmallMessage(leader));
     }
-    if (leader.followers.size > 0) leader.beforeAppend(this.log.logEndOffset);
+    if (leader.followers.size > 0) leader.beforeAppend(this.log.logEndOffset, this.#now());
     const info = this.log.append(records, { leaderEpoch: leader.epoch, origin, transactionVersion });
     if (!info.duplicate) {
       this.traffic.messagesIn += Number(info.lastOffset - info.firstOffset) + 1;

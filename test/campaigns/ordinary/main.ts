@@ -7,7 +7,7 @@ import { failuresOnKafka, programs, type Situation, situations, waitingMsOf, wit
 const clients = Object.entries(programs).map(([name, program]) => ({ name, program }));
 const namesOf = (choices: readonly { name: string }[]) => choices.map(({ name }) => name).join(', ');
 const usage = `usage: npm run campaign ordinary -- [--only NAME,...] [--client NAME,...] [--cluster NAME,...] [--kafka]
-Runs clients with default settings. It fails if a record does not arrive, or if a broker closes a connection for a limit.
+Runs clients with default settings. It fails if a record does not arrive, or if a broker closes a connection for a limit or gives up a partition.
   --only NAME,...     run only these situations: ${namesOf(situations)}
   --client NAME,...   use only these clients: ${namesOf(clients)}
   --cluster NAME,...  use only these clusters: ${namesOf(layouts)}
@@ -43,7 +43,7 @@ async function runOnCluster(layout: Layout): Promise<void> {
   cleanup.defer(() => {
     for (const line of cluster.warnings()) {
       console.log(`${layout.name} logged ${line}`);
-      if (/closing the connection|was refused/.test(line)) problems.push(`${layout.name} logged ${line}`);
+      if (/closing the connection|was refused|handing the partition over/.test(line)) problems.push(`${layout.name} logged ${line}`);
     }
   });
 
