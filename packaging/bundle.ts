@@ -79,6 +79,15 @@ const realTimers: Record<string, [file: string, name: string]> = {
   'Date.now': [realTimersFile, 'wallClockMs'],
 };
 
+/** Lets the replacement above reach @bufbuild/protobuf, which looks for these two classes on `globalThis`. */
+const plainTextCodecs: Plugin = {
+  name: 'plain-text-codecs',
+  transform: {
+    filter: { id: /@bufbuild.protobuf.*text-encoding\.js$/ },
+    handler: (code) => code.replace('= globalThis;', '= { TextDecoder, TextEncoder };'),
+  },
+};
+
 const licenseFile = 'THIRD-PARTY-LICENSES.md';
 
 /** Modules that other entry points load with {@link loadProgram}, to start faster. */
@@ -110,7 +119,7 @@ export async function bundle(
     const names = { format: 'cjs', entryFileNames: '[name]-[hash].cjs', chunkFileNames: '[name]-[hash].cjs' } as const;
     const program = Object.fromEntries(needed.map((file) => [file.replace(/^src\/|\.ts$/g, '').replace('/', '-'), file]));
     const { output } = (await build(
-      configure(program, directory, { plugins, inject: realTimers, output: names }),
+      configure(program, directory, { plugins: [...plugins, plainTextCodecs], inject: realTimers, output: names }),
     )) as Rolldown.RolldownOutput;
     if (needsLibrary) await writeCommonJsEntries(entries, outDir, output);
     await build(configure(entries, outDir, { plugins: [loadFromProgram(output)], emptyOutDir: false }));
