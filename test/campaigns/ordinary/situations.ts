@@ -64,5 +64,5 @@ export function waitingMsOf({ pausesMs, firstRecordMs }: Situation): number {
 
 /** The runs that fail on Apache Kafka too, on two busy cores. The name of a run is `CLUSTER SITUATION CLIENT`. */
 export const failuresOnKafka: readonly { readonly runs: RegExp; readonly reason: string }[] = [
-  { runs: /secure partitions kafka-go$/, reason: 'a Reader logs in for all partitions at once, which exceeds its own dial timeout' },
+  { runs: /secure partitions kafka-go$/, reason: 'it logs in once per partition, which exceeds its own timeouts' },
 ];
