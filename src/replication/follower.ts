@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { ignoreError, type Logger } from '#platform';
 import { buildEmptyBatch, KafkaError, minOffset, RecordBatch, recordBatchHeaderSize } from '#protocol';
 import { assertOffsetsInOrder, NoSpaceError, type ReplicaLog } from '#storage';
+import { type Contact, resolveDivergence } from './log-trust.ts';
 import { type EpochEnd, truncationOffset } from './truncation.ts';
 
 /** The leader's log lacks records that this replica knows to be committed. Nothing was truncated; an operator must decide what to do. */
@@ -45,10 +46,8 @@ export class Follower {
   readonly leaderId: number;
   readonly leaderEpoch: number;
   readonly #uncleanLeaderEpoch: number;
-  /** Whether this log has had all committed records of this leader at some time. */
-  hasCaughtUp = false;
-  /** Whether the leader has responded as the leader of this epoch. After a restart, the metadata may name one that has restarted too. */
-  hasReachedLeader = false;
+  /** `reached` needs a response as the leader of this epoch. After a restart, the metadata may name one that has restarted too. */
+  contact: Contact = 'none';
   /** Where the leader's log ends within this log, from the first diverging response until the truncation; otherwise -1. */
   commonEndOffset = -1n;
   #hasKeptStart = false;
@@ -110,7 +109,7 @@ export class Follower {
   #updateOffsets(highWatermark: bigint, logStartOffset: bigint): void {
     const log = this.#log;
     this.#isBehind = highWatermark > log.logEndOffset;
-    this.hasCaughtUp ||= !this.#isBehind;
+    if (!this.#isBehind) this.contact = 'caught up';
     const newHighWatermark = minOffset(highWatermark, log.logEndOffset);
     if (newHighWatermark > log.highWatermark) {
       log.highWatermark = newHighWatermark;
@@ -123,12 +122,7 @@ export class Follower {
   }
 
   /**
-   * Truncates records that the leader does not have. The truncation is durable when the promise resolves. Records below the high watermark
-   * are committed, so the leader should have them. If it lacks some of them, this method throws an error and truncates nothing. The high
-   * watermark is only a hint after a restart, so other records are set aside too, unless they are known to be uncommitted.
-   *
-   * Exception: compaction can leave an offset gap in the leader's log. The leader does not know where an epoch ended within such a gap. If
-   * the logs diverge in a gap below the high watermark, this replica copies the whole log again.
+   * Removes the records that the leader does not have, as {@link resolveDivergence} decides. This is durable when the promise resolves.
    * @param isInGap whether the leader has no batch at the offset where the logs diverge
    * @throws CommittedRecordsMissingError; KafkaError OFFSET_OUT_OF_RANGE if there is nothing to truncate
    */
@@ -140,17 +134,22 @@ export class Follower {
     // The next fetch would get the same response. An error makes the fetcher back off and warn.
     if (offset >= log.logEndOffset)
       throw new KafkaError('OFFSET_OUT_OF_RANGE', `${log.name} diverges from its leader, but has no records to truncate`);
-    const copiesAgain = isInGap && offset < log.highWatermark;
-    if (!copiesAgain) this.#checkTruncation(offset);
-    // Without compaction, the gap is a missing segment.
-    const isExplained = copiesAgain ? log.config.cleanupPolicy.includes('compact') : offset >= (this.#uncommittedFrom ?? log.logEndOffset);
+    const { highWatermark, config, lastEpoch = -1 } = log;
     const hasAllOfLeader = offset === epochEnd.endOffset && (offset === 0n || log.epochs.epochOf(offset - 1n) === epochEnd.epoch);
-    // The leader may have lost these records. Tell it once, so that it can hand over. Below the high watermark, each fetch tells it.
-    const asksAgain =
-      !isExplained && !isInGap && offset >= log.highWatermark && hasAllOfLeader && !log.isStartGuessed && this.commonEndOffset !== offset;
-    this.commonEndOffset = asksAgain ? offset : -1n;
-    if (asksAgain) return;
-    if (!isExplained) await this.#setAside(copiesAgain ? log.logStartOffset : offset);
+    const resolution = resolveDivergence({
+      offset,
+      highWatermark,
+      uncommittedFrom: this.#uncommittedFrom,
+      isInGap,
+      isCompacted: config.cleanupPolicy.includes('compact'),
+      isLossAccepted: lastEpoch < this.#uncleanLeaderEpoch || config.flush === 'os' || this.#allowsUncleanLeaders(),
+      mayTakeOver: hasAllOfLeader && !log.isStartGuessed && this.commonEndOffset !== offset,
+    });
+    if (resolution.action === 'refuse') throw this.#missingRecordsError(offset);
+    this.commonEndOffset = resolution.action === 'ask again' ? offset : -1n;
+    if (!('setsAside' in resolution)) return;
+    const copiesAgain = resolution.action === 'copy again';
+    if (resolution.setsAside) await this.#setAside(copiesAgain ? log.logStartOffset : offset);
     if (this.#hasEnded) return;
     if (copiesAgain) return this.restartLogAt(logStartOffset);
     this.#logTruncation('the log diverged from the leader, truncating it', { from: log.logEndOffset, to: offset });
@@ -199,15 +198,9 @@ export class Follower {
     return this.#log.truncateFullyAndStartAt(offset, producerSnapshot);
   }
 
-  /**
-   * Throws if a truncation would remove committed records (P1). Does not throw if the leader of the topic may lack committed records,
-   * because unclean leader elections are enabled or flush.mode is os, or if this log is older than an operator's unclean election.
-   */
-  #checkTruncation(offset: bigint): void {
-    const { name, highWatermark, config, lastEpoch = -1 } = this.#log;
-    if (lastEpoch < this.#uncleanLeaderEpoch) return;
-    if (offset >= highWatermark || config.flush === 'os' || this.#allowsUncleanLeaders()) return;
-    throw new CommittedRecordsMissingError(
+  #missingRecordsError(offset: bigint): CommittedRecordsMissingError {
+    const { name, highWatermark } = this.#log;
+    return new CommittedRecordsMissingError(
       `${name}: the log of its leader, broker ${this.leaderId}, diverges at offset ${offset}, below the high watermark ${highWatermark}: the leader lacks ` +
         'committed records. Nothing was truncated. To set them aside and follow this leader, set unclean.leader.election.enable=true for the topic.',
     );

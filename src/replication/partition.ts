@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import type { LogPosition } from '#metadata';
 import { type Clock, ignoreError, type Logger } from '#platform';
 import { KafkaError, maxOffset, RecordBatch } from '#protocol';
 import {
@@ -16,6 +15,7 @@ import type { HighWatermarkHold } from './high-watermark-hold.ts';
 import type { CommittedIsr, IsrProposal } from './isr-state.ts';
 import { type FollowerFetch, Leader, type LeaderContext, type Leadership } from './leader.ts';
 import { LogChanges } from './log-changes.ts';
+import { LogTrust } from './log-trust.ts';
 import { PendingWrites } from './pending-writes.ts';
 import { type FileReadOptions, type ReadResult, readLog } from './read-log.ts';
 import { TieredLog, type TieredStorage, type TieringState } from './tiered-log.ts';
@@ -104,19 +104,11 @@ export class Partition {
    */
   #roleChanges = 0;
   #closed = false;
-  /** Whether this log has matched another one, and has stayed in sync since. Otherwise it may lack records without knowing. */
-  #isVerified = false;
-  /** The first leader epoch whose leader has responded to this unverified log. What it lacks from there on, its disk has not lost. */
-  #followsSinceEpoch = Number.POSITIVE_INFINITY;
-  #isUncompared: boolean;
-  /** Where the log ended when this broker was elected with an unverified log. */
-  #electedAt: LogPosition | undefined;
-  /** The last leader epoch in which this replica had a role, and the offset from which its records were neither committed nor acknowledged. */
-  #lastRole: { readonly leaderEpoch: number; readonly uncommittedFrom: bigint | 'if in sync' } | undefined;
+  readonly #trust: LogTrust;
 
   constructor(options: { topic: string; topicId: string; index: number; log: ReplicaLog; host: PartitionDependencies }) {
     this.topic = options.topic;
-    this.#isUncompared = options.log.logEndOffset > options.log.logStartOffset;
+    this.#trust = new LogTrust(options.log.logEndOffset > options.log.logStartOffset);
     this.topicId = options.topicId;
     this.index = options.index;
     this.log = options.log;
@@ -170,7 +162,7 @@ export class Partition {
 
   /** Whether this replica has records, but has neither led nor reached a leader since it was opened. The others may lack these records. */
   get hasUncomparedRecords(): boolean {
-    return this.#isUncompared && !this.#following?.hasReachedLeader;
+    return this.#trust.state === 'uncompared' && (this.#following?.contact ?? 'none') === 'none';
   }
 
   /** Traffic counters of the topic on this broker. */
@@ -239,9 +231,8 @@ export class Partition {
       // The log start offset of a tiered partition can be ahead of the high watermark that this replica knows.
       if (this.highWatermark < this.logStartOffset) this.log.highWatermark = this.logStartOffset;
       this.#tier?.deleteBelowStart();
-      this.#electedAt = this.#isVerified ? undefined : { lastEpoch: this.log.lastEpoch ?? -1, logEndOffset: this.log.logEndOffset };
+      this.#trust.startLeading({ lastEpoch: this.log.lastEpoch ?? -1, logEndOffset: this.log.logEndOffset });
     }
-    this.#isUncompared = false;
     this.#leader = new Leader(leadership, this.log.logEndOffset, this.#host, this.#now());
     this.#raiseHighWatermark();
     this.#host.leadershipChanged?.(this, leaderEpoch);
@@ -268,21 +259,8 @@ export class Partition {
     this.resign();
     const { logger, allowsUncleanLeaders } = this.#host;
     const onHighWatermark = () => this.changes.notifyAll();
-    if (this.#isVerified) this.#followsSinceEpoch = Number.POSITIVE_INFINITY;
-    if (!following.isInSync) this.#isVerified = false;
-    const uncommittedFrom = this.#findUncommittedOffset(following);
+    const uncommittedFrom = this.#trust.startFollowing(following.leaderEpoch, following.isInSync === true, this.highWatermark);
     this.#following = new Follower({ ...following, log: this.log, logger, allowsUncleanLeaders, onHighWatermark, uncommittedFrom });
-  }
-
-  /**
-   * The offset from which a record that the next leader lacks was never committed; undefined without proof. The proof is that this process
-   * has seen the previous leader epoch, as its leader or as a follower that is still in sync.
-   */
-  #findUncommittedOffset({ leaderEpoch, isInSync }: FollowedLeader): bigint | undefined {
-    if (this.#lastRole?.leaderEpoch !== leaderEpoch - 1) return undefined;
-    const { uncommittedFrom } = this.#lastRole;
-    if (uncommittedFrom !== 'if in sync') return uncommittedFrom;
-    return isInSync ? this.highWatermark : undefined;
   }
 
   /** Stops leading or following. Fails waiting writes with NOT_LEADER_OR_FOLLOWER. */
@@ -290,7 +268,7 @@ export class Partition {
     this.#roleChanges++;
     this.#stopFollowing();
     if (this.#leader !== undefined) {
-      this.#lastRole = { leaderEpoch: this.#leader.epoch, uncommittedFrom: this.acknowledgedEndOffset };
+      this.#trust.stopLeading(this.#leader.epoch, this.acknowledgedEndOffset);
       this.#leader = undefined;
       this.#host.leadershipChanged?.(this, undefined);
       this.#createdWrites?.fail(() => new KafkaError('NOT_LEADER_OR_FOLLOWER', `this broker is no longer the leader of ${this.name}`));
@@ -470,7 +448,8 @@ export class Partition {
         `broker ${fetch.replicaId} is not registered with broker epoch ${fetch.brokerEpoch}: it has restarted, or this broker has not read its registration yet`,
       );
     const { fetchOffset, lastFetchedEpoch } = fetch;
-    if (this.#electedAt !== undefined) this.#compareLogs(fetch, this.#electedAt);
+    this.#trust.noteCommit(this.highWatermark);
+    if (this.#trust.state === 'on probation') this.#compareLogs(fetch);
     if (fetchOffset < this.log.logStartOffset || fetchOffset > this.log.logEndOffset) return;
     if (this.#tier?.isMovedFor(fetchOffset, lastFetchedEpoch)) return;
     if (findDivergingEpoch(this, lastFetchedEpoch, fetchOffset) !== undefined) return;
@@ -491,16 +470,13 @@ export class Partition {
   }
 
   /** Hands the partition over if a follower has records that this unverified log has lost. @throws KafkaError as {@link checkFollower} */
-  #compareLogs(fetch: FollowerFetch, electedAt: LogPosition): void {
+  #compareLogs(fetch: FollowerFetch): void {
     const { replicaId, fetchOffset, lastFetchedEpoch } = fetch;
-    if (this.highWatermark > electedAt.logEndOffset) {
-      this.#isVerified = true;
-      this.#electedAt = undefined;
-    } else if (fetchOffset > this.log.logEndOffset || findDivergingEpoch(this, lastFetchedEpoch, fetchOffset) !== undefined) {
-      if (lastFetchedEpoch < this.#followsSinceEpoch) this.#leader!.considerSuccessor(fetch, electedAt, this.#now());
-      this.#handOver();
-      this.checkFollower(replicaId);
-    }
+    if (fetchOffset <= this.log.logEndOffset && findDivergingEpoch(this, lastFetchedEpoch, fetchOffset) === undefined) return;
+    const electedAt = this.#trust.positionToBeat(lastFetchedEpoch);
+    if (electedAt !== undefined) this.#leader!.considerSuccessor(fetch, electedAt, this.#now());
+    this.#handOver();
+    this.checkFollower(replicaId);
   }
 
   #handOver(): void {
@@ -711,10 +687,7 @@ export class Partition {
   #stopFollowing(): void {
     const following = this.#following;
     if (following === undefined) return;
-    this.#isVerified ||= following.hasCaughtUp;
-    this.#isUncompared &&= !following.hasReachedLeader;
-    if (following.hasReachedLeader) this.#followsSinceEpoch = Math.min(this.#followsSinceEpoch, following.leaderEpoch);
-    this.#lastRole = following.hasCaughtUp ? { leaderEpoch: following.leaderEpoch, uncommittedFrom: 'if in sync' } : undefined;
+    this.#trust.stopFollowing(following.leaderEpoch, following.contact);
     following.end();
     this.#following = undefined;
   }

@@ -345,7 +345,7 @@ async function applyFetchResponse(
   response: PartitionResponse,
 ): Promise<void> {
   // A leader that is about to hand over to this replica responds with OFFSET_NOT_AVAILABLE.
-  follower.hasReachedLeader ||= response.errorCode === 'NONE' || response.errorCode === 'OFFSET_NOT_AVAILABLE';
+  if (follower.contact === 'none' && ['NONE', 'OFFSET_NOT_AVAILABLE'].includes(response.errorCode)) follower.contact = 'reached';
   if (response.isLogStartGuessed) {
     await follower.setAsideBefore(response.logStartOffset);
     if (partition.following !== follower || partition.log.logEndOffset !== fetchOffset) return;

@@ -1,0 +1,127 @@
+/**
+ * Answers "can this log be trusted?" for one replica, without I/O. A disk that was restored from a snapshot lacks records without a trace, and
+ * only a comparison with another replica shows that.
+ *
+ * Invariant: a leader is `verified` or `on probation`, and only a leader is `on probation`. So no log overrules a follower unchecked (C1).
+ */
+import assert from 'node:assert/strict';
+import type { LogPosition } from '#metadata';
+
+/** `followsSinceEpoch` is the first leader epoch whose leader has responded. What the log lacks from there on, its disk has not lost. */
+type State =
+  /** The log has records from an earlier run, and has neither led nor reached a leader since. The others may lack these records. */
+  | { readonly name: 'uncompared' }
+  /** The log may lack committed records. */
+  | { readonly name: 'unverified'; readonly followsSinceEpoch: number }
+  /** The log was elected while unverified. Until it commits a new record, it hands over to a follower with a more recent log. */
+  | { readonly name: 'on probation'; readonly followsSinceEpoch: number; readonly electedAt: LogPosition }
+  /** The log has matched another one, and has stayed in sync since. */
+  | { readonly name: 'verified' };
+
+/** How far a follower got with one leader. `caught up` means that it has had all committed records at some time. */
+export type Contact = 'none' | 'reached' | 'caught up';
+
+const never = Number.POSITIVE_INFINITY;
+const uncompared: State = { name: 'uncompared' };
+const unverified: State = { name: 'unverified', followsSinceEpoch: never };
+const verified: State = { name: 'verified' };
+
+export class LogTrust {
+  #state: State;
+  #isLeader = false;
+  /** The last leader epoch in which this replica had a role, and the offset from which its records were neither committed nor acknowledged. */
+  #lastRole: { readonly leaderEpoch: number; readonly uncommittedFrom: bigint | 'if in sync' } | undefined;
+
+  constructor(hasRecords: boolean) {
+    this.#state = hasRecords ? uncompared : unverified;
+  }
+
+  get state(): State['name'] {
+    return this.#state.name;
+  }
+
+  /** The position that a follower's log must exceed to take over; undefined if a log with this last epoch proves no loss. */
+  positionToBeat(lastFetchedEpoch: number): LogPosition | undefined {
+    const state = this.#state;
+    return state.name === 'on probation' && lastFetchedEpoch < state.followsSinceEpoch ? state.electedAt : undefined;
+  }
+
+  /** @param electedAt where the log ends */
+  startLeading(electedAt: LogPosition): void {
+    this.#isLeader = true;
+    this.#enter(this.#state === verified ? verified : { name: 'on probation', followsSinceEpoch: this.#followsSinceEpoch, electedAt });
+  }
+
+  /** Ends the probation when the ISR has accepted a record after the election. */
+  noteCommit(highWatermark: bigint): void {
+    if (this.#state.name === 'on probation' && highWatermark > this.#state.electedAt.logEndOffset) this.#enter(verified);
+  }
+
+  stopLeading(leaderEpoch: number, acknowledgedEndOffset: bigint): void {
+    this.#isLeader = false;
+    this.#lastRole = { leaderEpoch, uncommittedFrom: acknowledgedEndOffset };
+    this.#enter(this.#state === verified ? verified : { name: 'unverified', followsSinceEpoch: this.#followsSinceEpoch });
+  }
+
+  /**
+   * @returns the offset from which a record that this leader lacks was never committed; undefined without proof. The proof is that this
+   * process has seen the previous leader epoch, as its leader or as a follower that is still in sync.
+   */
+  startFollowing(leaderEpoch: number, isInSync: boolean, highWatermark: bigint): bigint | undefined {
+    assert(!this.#isLeader, 'a leader must resign before it follows');
+    if (this.#state === verified && !isInSync) this.#enter(unverified);
+    if (this.#lastRole?.leaderEpoch !== leaderEpoch - 1) return undefined;
+    const { uncommittedFrom } = this.#lastRole;
+    if (uncommittedFrom !== 'if in sync') return uncommittedFrom;
+    return isInSync ? highWatermark : undefined;
+  }
+
+  stopFollowing(leaderEpoch: number, contact: Contact): void {
+    this.#lastRole = contact === 'caught up' ? { leaderEpoch, uncommittedFrom: 'if in sync' } : undefined;
+    if (contact === 'caught up') this.#enter(verified);
+    else if (contact === 'reached' && this.#state !== verified)
+      this.#enter({ name: 'unverified', followsSinceEpoch: Math.min(this.#followsSinceEpoch, leaderEpoch) });
+  }
+
+  get #followsSinceEpoch(): number {
+    return 'followsSinceEpoch' in this.#state ? this.#state.followsSinceEpoch : never;
+  }
+
+  #enter(state: State): void {
+    assert(state === verified || this.#isLeader === (state.name === 'on probation'), 'only an unverified leader is on probation (C1)');
+    this.#state = state;
+  }
+}
+
+/** What a follower knows when its log diverges from the leader's. */
+export interface Divergence {
+  /** The first offset that differs. */
+  readonly offset: bigint;
+  readonly highWatermark: bigint;
+  /** See {@link LogTrust.startFollowing}. */
+  readonly uncommittedFrom: bigint | undefined;
+  /** Whether the leader has no batch at `offset`. It does not know where an epoch ended within such a gap. */
+  readonly isInGap: boolean;
+  readonly isCompacted: boolean;
+  /** Whether an operator has accepted a leader that lacks committed records. */
+  readonly isLossAccepted: boolean;
+  /** Whether this log has all records of the leader, and has not told it so yet. */
+  readonly mayTakeOver: boolean;
+}
+
+/** `setsAside` keeps the removed records, because nothing proves that they are worthless (C3). */
+export type Resolution =
+  | { readonly action: 'refuse' | 'ask again' }
+  | { readonly action: 'copy again' | 'truncate'; readonly setsAside: boolean };
+
+/** Decides what a follower does with the records that its leader lacks. The high watermark is only a lower bound of the committed ones. */
+export function resolveDivergence(divergence: Divergence): Resolution {
+  const { offset, highWatermark, uncommittedFrom, isInGap } = divergence;
+  const isCommitted = offset < highWatermark;
+  // Without compaction, the gap is a missing segment.
+  if (isCommitted && isInGap) return { action: 'copy again', setsAside: !divergence.isCompacted };
+  if (isCommitted && !divergence.isLossAccepted) return { action: 'refuse' };
+  if (uncommittedFrom !== undefined && offset >= uncommittedFrom) return { action: 'truncate', setsAside: false };
+  // The leader may have lost these records. Tell it once, so that it can hand over. Below the high watermark, each fetch tells it.
+  return divergence.mayTakeOver && !isInGap && !isCommitted ? { action: 'ask again' } : { action: 'truncate', setsAside: true };
+}
