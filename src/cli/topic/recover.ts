@@ -1,18 +1,15 @@
 import { hash } from 'node:crypto';
 import { type Cluster, type DescribedTopic, describeTopics, exactJson, nameOf } from '#client';
 import {
-  type Election,
-  inspectOfflinePartitions,
+  executeRecoveries,
+  type Failures,
+  isElectable,
   isLive,
   lastEpochOf,
-  logScanTimeoutMs,
   type Plan,
-  partitionsPerRequest,
-  planRecovery,
+  planRecoveries,
   type Replica,
 } from '#client/recover/index.ts';
-import type { ErrorName } from '#protocol';
-import { electDesignatedLeaders, salvageReplica } from '#protocol/extensions/offline-partitions.ts';
 import { parseInteger } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
@@ -30,10 +27,6 @@ export interface TopicRecoverFlags extends AdminFlags {
   plan?: string;
 }
 
-type ElectablePlan = Plan & { readonly election: Election };
-/** The reason why a partition still has no leader, by its plan. */
-type Failures = Map<Plan, string>;
-
 /**
  * `topic recover`: explains why partitions have no leader, and what an unclean election would lose. With --execute, runs these elections,
  * but only if --plan shows that the operator has seen exactly this plan.
@@ -49,15 +42,14 @@ export async function topicRecover(topic: string | undefined, flags: TopicRecove
     );
 
   const run = async (cluster: Cluster) => {
-    const offline = await inspectOfflinePartitions(cluster, await selectPartitions(cluster, topic, partition));
-    const plans = offline.map((each) => planRecovery(each, broker));
+    const plans = await planRecoveries(cluster, await selectPartitions(cluster, topic, partition), broker);
     const planId = idOf(plans);
     if (flags.execute && flags.plan !== planId)
       throw new CliError(
         `The situation has changed since plan ${flags.plan}, or the flags differ. Nothing was changed. Run the command again without --execute.`,
       );
     if (!flags.json) print(plans.map(planAsText).join('\n'));
-    const failures = flags.execute ? await execute(cluster, plans) : undefined;
+    const failures = flags.execute ? await executeRecoveries(cluster, plans) : undefined;
     if (flags.json)
       print(
         `${exactJson({ plan: planId, executed: flags.execute === true, partitions: plans.map((plan) => planAsJson(plan, failures)) })}\n`,
@@ -97,43 +89,17 @@ function idOf(plans: readonly Plan[]): string {
   return hash('sha256', exactJson(facts)).slice(0, 12);
 }
 
-function isElectable(plan: Plan): plan is ElectablePlan {
-  return plan.election !== undefined;
-}
-
-async function execute(cluster: Cluster, plans: readonly Plan[]): Promise<Failures> {
-  const failures: Failures = new Map(
-    plans.filter((plan) => !isElectable(plan)).map((plan) => [plan, `${nameOf(plan.partition)}: no replica to elect.`]),
-  );
-  const check = (plan: Plan, { errorCode, errorMessage }: { errorCode: ErrorName; errorMessage: string | null }) => {
-    if (errorCode !== 'NONE') failures.set(plan, kafkaErrorAsCliError(nameOf(plan.partition), errorCode, errorMessage).message);
-  };
-  for (const plan of plans.filter(isElectable)) {
-    const { broker, state, logEndOffset, damagedRanges } = plan.election.replica;
-    if (state !== 'corrupt') continue;
-    const request = { ...plan.partition, logEndOffset, damagedRanges };
-    check(plan, await cluster.send(broker, salvageReplica, request, { timeoutMs: logScanTimeoutMs }));
-  }
-  const remaining = plans.filter(isElectable).filter((plan) => !failures.has(plan));
-  while (remaining.length > 0) {
-    const batch = remaining.splice(0, partitionsPerRequest);
-    const partitions = batch.map(({ partition, election: { replica } }) => ({
-      ...partition,
-      leaderId: replica.broker,
-      brokerEpoch: replica.brokerEpoch,
-    }));
-    const response = await cluster.send('controller', electDesignatedLeaders, { partitions });
-    for (const [index, plan] of batch.entries()) check(plan, response.partitions[index] ?? response);
-  }
-  return failures;
-}
-
 /** @throws CliError if a partition still has no leader */
 function reportElections(plans: readonly Plan[], failures: Failures, { json }: TopicRecoverFlags): void {
   const elected = plans.filter(isElectable).filter((plan) => !failures.has(plan));
   if (!json)
     print(`\n${elected.map(({ partition, election }) => `Broker ${election.replica.broker} now leads ${nameOf(partition)}.\n`).join('')}`);
-  if (failures.size > 0) throw new CliError([...failures.values()].join(' '));
+  const reasons = Array.from(failures, ([{ partition }, failure]) =>
+    failure === 'no replica'
+      ? `${nameOf(partition)}: no replica to elect.`
+      : kafkaErrorAsCliError(nameOf(partition), failure.errorCode, failure.errorMessage).message,
+  );
+  if (reasons.length > 0) throw new CliError(reasons.join(' '));
 }
 
 function planAsJson(plan: Plan, failures: Failures | undefined): object {

@@ -1,0 +1,46 @@
+import type { ErrorName } from '#protocol';
+import { electDesignatedLeaders, salvageReplica } from '#protocol/extensions/offline-partitions.ts';
+import type { DescribedTopic } from '../admin/describe-topics.ts';
+import type { Cluster } from '../cluster.ts';
+import { inspectOfflinePartitions, logScanTimeoutMs, partitionsPerRequest } from './inspect.ts';
+import { type Election, type Plan, planRecovery } from './plan.ts';
+
+type ElectablePlan = Plan & { readonly election: Election };
+type Outcome = { readonly errorCode: ErrorName; readonly errorMessage: string | null };
+/** Why plans were not carried out. */
+export type Failures = Map<Plan, Outcome | 'no replica'>;
+
+/** Finds what `topic recover` would do for these topics. Changes nothing. @param broker the replica to elect; by default the best one */
+export async function planRecoveries(cluster: Cluster, topics: readonly DescribedTopic[], broker?: number): Promise<Plan[]> {
+  return (await inspectOfflinePartitions(cluster, topics)).map((partition) => planRecovery(partition, broker));
+}
+
+export function isElectable(plan: Plan): plan is ElectablePlan {
+  return plan.election !== undefined;
+}
+
+/** Carries out plans, and accepts their losses. */
+export async function executeRecoveries(cluster: Cluster, plans: readonly Plan[]): Promise<Failures> {
+  const failures: Failures = new Map(plans.filter((plan) => !isElectable(plan)).map((plan) => [plan, 'no replica']));
+  const check = (plan: Plan, outcome: Outcome) => {
+    if (outcome.errorCode !== 'NONE') failures.set(plan, outcome);
+  };
+  for (const plan of plans.filter(isElectable)) {
+    const { broker, state, logEndOffset, damagedRanges } = plan.election.replica;
+    if (state !== 'corrupt') continue;
+    const request = { ...plan.partition, logEndOffset, damagedRanges };
+    check(plan, await cluster.send(broker, salvageReplica, request, { timeoutMs: logScanTimeoutMs }));
+  }
+  const remaining = plans.filter(isElectable).filter((plan) => !failures.has(plan));
+  while (remaining.length > 0) {
+    const batch = remaining.splice(0, partitionsPerRequest);
+    const partitions = batch.map(({ partition, election: { replica } }) => ({
+      ...partition,
+      leaderId: replica.broker,
+      brokerEpoch: replica.brokerEpoch,
+    }));
+    const response = await cluster.send('controller', electDesignatedLeaders, { partitions });
+    for (const [index, plan] of batch.entries()) check(plan, response.partitions[index] ?? response);
+  }
+  return failures;
+}
