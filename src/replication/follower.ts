@@ -46,7 +46,7 @@ export class Follower {
   readonly leaderId: number;
   readonly leaderEpoch: number;
   readonly #uncleanLeaderEpoch: number;
-  /** `reached` needs a response as the leader of this epoch. After a restart, the metadata may name one that has restarted too. */
+  /** Stays `none` until the leader responds in this epoch, because the metadata may be stale after a restart. */
   contact: Contact = 'none';
   /** Where the leader's log ends within this log, from the first diverging response until the truncation; otherwise -1. */
   commonEndOffset = -1n;

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import type { LogPosition } from '#metadata';
 
-/** `followsSinceEpoch` is the first leader epoch whose leader has responded. What the log lacks from there on, its disk has not lost. */
+/** `followsSinceEpoch` is the first leader epoch whose leader has responded. Missing records from that epoch on mean lag, not loss. */
 type State =
   /** The log has records from an earlier run, and has neither led nor reached a leader since. The others may lack these records. */
   | { readonly name: 'uncompared' }
@@ -18,7 +18,7 @@ type State =
   /** The log has matched another one, and has stayed in sync since. */
   | { readonly name: 'verified' };
 
-/** How far a follower got with one leader. `caught up` means that it has had all committed records at some time. */
+/** A follower's progress in one leader epoch. `caught up`: it has reached the leader's high watermark at least once. */
 export type Contact = 'none' | 'reached' | 'caught up';
 
 const never = Number.POSITIVE_INFINITY;
@@ -105,7 +105,7 @@ export interface Divergence {
   readonly isCompacted: boolean;
   /** Whether an operator has accepted a leader that lacks committed records. */
   readonly isLossAccepted: boolean;
-  /** Whether this log has all records of the leader, and has not told it so yet. */
+  /** Whether the leader's log is a prefix of this log, and no fetch has reported that yet. */
   readonly mayTakeOver: boolean;
 }
 

@@ -19,7 +19,7 @@ export function isElectable(plan: Plan): plan is ElectablePlan {
   return plan.election !== undefined;
 }
 
-/** Carries out plans, and accepts their losses. */
+/** Runs the planned unclean elections, which can lose records. */
 export async function executeRecoveries(cluster: Cluster, plans: readonly Plan[]): Promise<Failures> {
   const failures: Failures = new Map(plans.filter((plan) => !isElectable(plan)).map((plan) => [plan, 'no replica']));
   const check = (plan: Plan, outcome: Outcome) => {
