@@ -23,7 +23,7 @@ const layers = [
 const rootFiles: Record<string, string[]> = { 'main.ts': ['cli', 'platform'], 'index.ts': ['embed'] };
 /** Small files without imports. protocol/ needs them to describe long work, and to recognize errors. */
 const importedByAll = ['#platform/steps.ts', '#platform/built-in-types.ts'];
-const storageLayers = 'format disk segment producers journal durability read recovery log cleaner directory'.split(' ');
+const storageLayers = 'format disk segment producers journal durability read recovery log cleaner repair directory'.split(' ');
 
 const root = join(import.meta.dirname, '..', 'src');
 const paths = globSync('**/*.{ts,tsx}', { cwd: root }).map((path) => path.replaceAll('\\', '/'));

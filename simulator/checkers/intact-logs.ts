@@ -2,7 +2,7 @@ import { CorruptLogError } from '#storage';
 import type { ClusterObserver, SimulatedCluster, SimulatedHost } from '../simulated-cluster.ts';
 import { Violation } from '../violation.ts';
 
-/** Checks that no broker reports a log as corrupt (L5). Use it only if no fault damages a disk. */
+/** Checks that no broker reports a log as corrupt or damaged (L5). Use it only if no fault damages a disk. */
 export class IntactLogsChecker implements ClusterObserver {
   readonly #hasOlderHints: boolean;
 
@@ -12,6 +12,8 @@ export class IntactLogsChecker implements ClusterObserver {
   }
 
   afterEvent(_cluster: SimulatedCluster, member: SimulatedHost | undefined): void {
+    const damage = member?.broker?.replicaManager.repairs.describe();
+    if (damage !== undefined) throw new Violation('L5', `${member!.name} takes intact records for damage: ${damage}`);
     for (const { failure } of member?.broker?.partitions.offline.values() ?? []) {
       if (this.#hasOlderHints && /^offsets \d+ to \d+ are missing before/.test(failure.message)) continue;
       if (failure instanceof CorruptLogError) throw new Violation('L5', `${member!.name} takes an intact log offline: ${failure.message}`);

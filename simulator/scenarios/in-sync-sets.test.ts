@@ -1,5 +1,6 @@
 import { expect } from 'vitest';
 import type { Address } from '#platform';
+import { CorruptLogError } from '#storage';
 import { resendRequest } from '../faults/recorded-requests.ts';
 import { scenario } from './scenario.ts';
 import type { ScenarioCluster } from './scenario-cluster.ts';
@@ -140,8 +141,9 @@ scenario(
     await cluster.waitUntil(() => isInSync(cluster, second, partition));
 
     cluster.world.network.cut(leader, second, 'one-way');
-    cluster.cluster.flipBit(second, 0.5);
-    for (let i = 0n; i < 5n; i++) await cluster.fetchOnce(second, 'orders', i, partition);
+    const { logDirectory } = cluster.cluster.broker(second)!.telemetry.services;
+    logDirectory.partition('orders', partition)!.markCorrupt(new CorruptLogError('orders', 'no copy fits into this log'));
+    cluster.cluster.damagedReplicas.add(`${second}:orders-${partition}`);
     await cluster.waitUntil(() => !isInSync(cluster, second, partition));
     await cluster.waitUntil(() => cluster.replicaOn(second, 'orders', partition)?.log.logEndOffset === 0n);
     for (const request of fetches) resendRequest(cluster.world, request);

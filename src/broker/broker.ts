@@ -26,8 +26,8 @@ import type { BrokerStatus } from './membership/broker-status.ts';
 import { Membership } from './membership/membership.ts';
 import { SafeToStop } from './membership/safe-to-stop.ts';
 import { createReplicaManager } from './replicas/create-replica-manager.ts';
+import { createCopySources } from './replicas/damaged-ranges.ts';
 import { MetadataChangeCounter } from './replicas/metadata-change-counter.ts';
-import { staysWritableWithoutReplica } from './replicas/replaceable-replica.ts';
 import { clearBackoffOfRegisteredBrokers, createReplicationPeers } from './replicas/replication-peers.ts';
 import { CatchUpGate } from './requests/catch-up-gate.ts';
 import { ControllerChannel } from './requests/controller-channel.ts';
@@ -184,6 +184,11 @@ export class Broker {
         socketTimeoutMs: settings.replicaSocketTimeoutMs,
         image,
       }),
+      copies: createCopySources(
+        nodeId,
+        () => this.cluster,
+        () => backup.bucket,
+      ),
       tiering: {
         get storage() {
           return backup.tieredStorage;
@@ -394,10 +399,7 @@ export class Broker {
     logDirectory.startHousekeeping({
       retentionCheckMs: settings.retentionCheckMs,
       cleaner: () => readCleanerSettings(configs, this.#loader.image),
-      segmentCheck: {
-        intervalMs: settings.segmentCheckMs,
-        isReplaceable: (replica) => staysWritableWithoutReplica(replica, { nodeId: config.nodeId, image: this.#loader.image, configs }),
-      },
+      segmentCheck: { intervalMs: settings.segmentCheckMs },
     });
     void this.#membership.whenRunning().then(() => {
       // packaging/load-program.ts then saves the compiled code of this program.

@@ -9,6 +9,7 @@ import { createGroups, groupHandlers } from './groups/index.ts';
 import { loginHandlers } from './logins/index.ts';
 import { membershipHandlers } from './membership/index.ts';
 import { createProduce, produceHandlers } from './produce/index.ts';
+import { damagedRangeHandlers } from './replicas/damaged-ranges.ts';
 import { handleApiVersions } from './requests/api-versions.ts';
 import { handleEnvelope } from './requests/envelope.ts';
 import type { Handler } from './requests/handler.ts';
@@ -25,6 +26,7 @@ const featureHandlers = [
   ...backupHandlers,
   ...clientMetricsHandlers,
   ...coordinationHandlers,
+  ...damagedRangeHandlers,
   ...fetchHandlers,
   ...goalHandlers,
   ...groupHandlers,

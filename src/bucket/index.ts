@@ -10,6 +10,7 @@ export { type BucketLimits, defaultBucketLimits } from './limits.ts';
 export { bytesOf } from './merging.ts';
 export { type BackupOverview, readOverview } from './overview.ts';
 export { describeWriter, explainOtherPrefix, isTakenOver, Silence, takeOverDelayMs, takeOverToken } from './ownership.ts';
+export { RangeReader } from './range-reader.ts';
 export {
   DamagedPointError,
   type PointChoice,

@@ -107,6 +107,8 @@ export type PrivateApiName =
   | 'DescribeReplicas'
   | 'ElectDesignatedLeaders'
   | 'SalvageReplica'
+  | 'ReadIntactBatches'
+  | 'GiveUpRange'
   | 'AlterClusterGoals'
   | 'DescribeClusterGoals'
   | 'DescribeBackup'

@@ -458,10 +458,10 @@ async function restart(host: Host, whileDown: () => void = () => {}, options: Pa
   return startReplicaManager(host, options);
 }
 
-/** Truncates a log file below its recovery point, so that the log counts as corrupt. */
+/** Overwrites a log file, so that its offsets are unknown and the log counts as corrupt. */
 function corruptFile(host: Host, path: string): void {
   const file = host.disk.open(path, 'write');
-  file.write([Buffer.from('garbage')], 30);
+  file.write([Buffer.alloc(file.size, 'garbage')], 0);
   file.close();
 }
 

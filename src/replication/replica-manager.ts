@@ -22,6 +22,7 @@ import { IsrChanges } from './isr-changes.ts';
 import { LocalLogs } from './local-logs.ts';
 import { LocalPartitions, replicaKey } from './local-partitions.ts';
 import { Partition, type PartitionDependencies, type TieringDependencies } from './partition.ts';
+import { type CopySources, RangeRepairs } from './range-repairs.ts';
 import type { FetcherSettings } from './replica-fetcher.ts';
 import { ReplicaFetchers } from './replica-fetchers.ts';
 import { ReplicationThrottle, type ThrottleSettings } from './replication-throttle.ts';
@@ -56,6 +57,8 @@ export interface ReplicaManagerOptions {
   readonly peers: ReplicationPeers;
   /** Without it, remote.storage.enable has no effect. */
   readonly tiering?: TieringDependencies;
+  /** Without them, damaged ranges are not repaired. */
+  readonly copies?: CopySources;
   readonly fetcherSettings: FetcherSettings;
   readonly replicaLagTimeMaxMs: number;
   /** A follower or leader that this broker has not heard from for this long is silent. */
@@ -92,6 +95,7 @@ export type LeadershipListener = (partition: Partition, leaderEpoch: number | un
 export class ReplicaManager {
   readonly partitions: LocalPartitions;
   readonly logs: LocalLogs;
+  readonly repairs: RangeRepairs;
   readonly highWatermarks = new HighWatermarkHold();
   readonly throttles: { readonly leader: ReplicationThrottle; readonly follower: ReplicationThrottle };
   readonly #options: ReplicaManagerOptions;
@@ -127,6 +131,7 @@ export class ReplicaManager {
     const { nodeId, brokerEpoch, clock, logger, peers, logDirectory } = options;
     this.partitions = new LocalPartitions({ nodeId, logDirectory, image: () => this.#image });
     this.logs = new LocalLogs(options);
+    this.repairs = new RangeRepairs({ ...options, partitions: this.partitions, image: () => this.#image });
     this.#warnings = new LogLimiter(clock, { intervalMs: 60_000 });
     const newThrottle = () => new ReplicationThrottle(() => clock.monotonic());
     this.throttles = { leader: newThrottle(), follower: newThrottle() };
@@ -579,6 +584,7 @@ export class ReplicaManager {
   async #checkPartitions(): Promise<void> {
     if (this.#isChecking) return;
     this.#isChecking = true;
+    this.repairs.repairDue().catch((error: unknown) => this.#handleError(error));
     const { scheduler } = this.#options.clock;
     let index = this.#checks++;
     for (const partition of this.partitions) {

@@ -9,6 +9,7 @@ import {
   assignReplicasToDirs,
 } from '#protocol/apis/assign-replicas-to-dirs.ts';
 import type { FetchRequestInput } from '#protocol/apis/fetch.ts';
+import { CorruptLogError } from '#storage';
 import type { ReplicaManager, ReplicaManagerOptions } from './replica-manager.ts';
 import { batchOf, directoryOf, Host, nodeId, ObservedPromise, ordersId, TestMetadataLog } from './testing.ts';
 
@@ -148,7 +149,7 @@ describe('followers and leaders on this broker', () => {
   });
 });
 
-/** Starts a leader and corrupts its log. A later read detects the corruption. */
+/** Starts a leader, marks its log as corrupt, and reads it. */
 async function startLeaderWithCorruptLog({ duringFlush = false } = {}) {
   const host = await Host.start();
   const log = await host.finish(host.directory.createPartition('orders', 0, ordersId));
@@ -166,7 +167,7 @@ async function startLeaderWithCorruptLog({ duringFlush = false } = {}) {
     for (let turn = 0; turn < 10; turn++) await Promise.resolve();
     manager.partitions.leader('orders', 0).append(batchOf(['for the next flush']), 1, minuteMs);
   }
-  host.disk.flipBit('/data/orders-0/00000000000000000000.log', 70);
+  host.directory.partition('orders', 0)!.markCorrupt(new CorruptLogError('/data/orders-0', 'no copy fits into this log'));
   const reading = new ObservedPromise(
     manager.partitions.leader('orders', 0).read({ fetchOffset: 0n, maxBytes: 1000, atLeastOne: true, isolationLevel: 'all' }),
   );
@@ -248,7 +249,7 @@ describe('corrupt replica logs (S3)', () => {
   test.each([
     { duringFlush: false },
     { duringFlush: true },
-  ])('a replica goes offline and is reported to the controller when a read finds that its log is corrupt (flush at the same time: $duringFlush)', async (how) => {
+  ])('a replica goes offline and is reported to the controller when its open log turns out to be corrupt (flush at the same time: $duringFlush)', async (how) => {
     const { manager, peers, reading } = await startLeaderWithCorruptLog(how);
 
     expect(reading.errorName).toBe('KAFKA_STORAGE_ERROR');
@@ -256,7 +257,7 @@ describe('corrupt replica logs (S3)', () => {
     expect(peers.assigned).toEqual([lostDirectory]);
   });
 
-  test('a log that was found corrupt during a read is deleted when its replica moves to another broker (M7)', async () => {
+  test('a log that was found corrupt while it was open is deleted when its replica moves to another broker (M7)', async () => {
     const { host, metadata, manager } = await startLeaderWithCorruptLog();
 
     metadata.commit(partitionChangeRecord(ordersId, { replicas: [2, 3], isr: [2], leader: 2 }));
@@ -391,7 +392,7 @@ async function startWithCorruptLog() {
   await host.finish(host.directory.checkpoint());
   host.world.node('broker').kill();
   const file = host.disk.open('/data/orders-0/00000000000000000000.log', 'write');
-  file.write([Buffer.from('garbage')], 30);
+  file.write([Buffer.alloc(file.size, 'garbage')], 0);
   file.close();
   await host.openDirectory();
   return { host, ...startReplicaManager(host) };

@@ -34,3 +34,6 @@ export { findTimestampInBatches, type RecordsFor, type TimestampedOffset } from 
 export { type Finding as RecoveryFinding, findingRows } from './recovery/findings.ts';
 export type { SetAsideItem } from './recovery/set-aside.ts';
 export { verifyDirectory } from './recovery/verify-directory.ts';
+export { type Copy, findUncovered, type Patch, verifyCopy } from './repair/copies.ts';
+export { readCopy } from './repair/read-copy.ts';
+export { type DamagedRange, describeOffsets, type OffsetRange } from './segment/damaged-ranges.ts';

@@ -114,19 +114,21 @@ describe('topic recover', { timeout: 120_000 }, () => {
     rmSync(segment('single', 60));
     // The log of broker 2 ends within this segment.
     writeFileSync(segment('damaged', 30), 'garbage'.repeat(1000));
+    // An unusable compacted copy makes the whole log corrupt.
+    writeFileSync(`${segment('damaged', 30)}.swap`, 'garbage');
     await start(1);
     // A start does not read old segments, but a fetch finds the flipped bit.
     await untilPartition('single', { leader: 1 });
     await client.refresh();
     const fetchDamaged = () => client.fetchFrom('single', { partition: 0, offset: 10n, broker: 1 });
     await expect.poll(fetchDamaged).toMatchObject({ errorCode: 'KAFKA_STORAGE_ERROR' });
-    await untilPartition('single', { leader: -1, offlineReplicas: [1] });
     await untilPartition('damaged', { leader: -1, offlineReplicas: [1] });
 
     expect(await command(stale.execute)).toMatchObject({ code: 1, errors: expect.stringContaining('The situation has changed') });
     const { output, execute } = await dryRun('topic recover');
-    expect(output).toContain('single-0 has no leader: broker 1 had all committed records, but has a corrupt log.');
-    expect(output.match(/Lost: [^.(]*/g)).toEqual(['Lost: offsets 30 to 59 ', 'Lost: offsets 10 to 19 ', 'Lost: offsets 60 to 89 ']);
+    expect(output).toContain('damaged-0 has no leader: broker 1 had all committed records, but has a corrupt log.');
+    expect(output).toContain('single-0 is damaged on its leader, broker 1');
+    expect(output.match(/Lost: [^.(]*/g)).toEqual(['Lost: offsets 30 to 59 ', 'Lost: offsets 10 to 19 ']);
     expect(output).toMatch(/2 +intact +0 +40 .* 40 to 99\n/);
     expect(await command(execute)).toMatchObject({ code: 0 });
 
@@ -136,7 +138,12 @@ describe('topic recover', { timeout: 120_000 }, () => {
     const kept = readdirSync(brokers.dataDirectoryOf(1), { recursive: true, encoding: 'utf8' }).filter((path) =>
       /single.*0{20}\.log/.test(path),
     );
-    expect(kept.some((path) => readFileSync(join(brokers.dataDirectoryOf(1), path)).equals(bytes))).toBe(true);
+    expect(
+      kept.some(
+        (path) =>
+          path.includes('-stray') && readFileSync(join(brokers.dataDirectoryOf(1), path)).includes(bytes.subarray(399_000, 401_000)),
+      ),
+    ).toBe(true);
   });
 
   test('the old leader has the records of the new leader after its return', async () => {

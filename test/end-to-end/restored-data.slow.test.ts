@@ -72,7 +72,7 @@ test.each([
   await brokers.kill(1, 'SIGTERM');
   const file = `${brokers.dataDirectoryOf(1)}/orders-0/00000000000000000000.log`;
   const intact = readFileSync(file);
-  writeFileSync(file, Buffer.from(intact).fill('damage', 8, 20));
+  writeFileSync(file, Buffer.from(intact).fill('damage', 8));
   brokers.startBroker(1);
   await brokers.waitUntilReady();
   const describe = () => ask<{ partitions: { leader: number | null }[] }>(brokers, 1, 'GET', '/v1/topics/orders/partitions');

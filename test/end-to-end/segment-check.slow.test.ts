@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { BrokersInProcess } from '../support/brokers-in-process.ts';
 
-test('a follower that finds a flipped bit in a rolled log segment copies the partition again from the leader', async () => {
+test('a follower that finds a flipped bit in a rolled log segment repairs it from another replica', async () => {
   await using cluster = await BrokersInProcess.start(3, {
     'log.segment.bytes': '1048576',
     'log.segment.check.interval.ms': '100',

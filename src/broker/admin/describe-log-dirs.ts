@@ -39,6 +39,14 @@ export const handleDescribeLogDirs = handler(
           topics: [...topics.values()],
           totalBytes: BigInt(isOffline ? -1 : (totalBytes ?? -1)),
           usableBytes: BigInt(isOffline ? -1 : (freeBytes ?? -1)),
+          damagedRanges: logDirectory.damagedLogs.all.flatMap(({ name: partition, segments }) =>
+            segments.damagedRanges.map(({ startOffset, endOffset, undecidedFrom }) => ({
+              partition,
+              startOffset,
+              endOffset,
+              undecidedOffset: undecidedFrom ?? startOffset,
+            })),
+          ),
           isCordoned: logDirectory.monitor.rejectsRecords,
           setAside: logDirectory.setAside.items.map((item) => ({ ...item, bytes: BigInt(item.bytes), timeMs: BigInt(item.timeMs) })),
         },

@@ -50,6 +50,8 @@ export interface BrokerStatusOptions {
   /** See Membership.whenRunning. */
   isRunning(): boolean;
   isStopping(): boolean;
+  /** See RangeRepairs.describe. */
+  describeDamage?(): string | undefined;
   /** See ReplicaManager.isReplicating. */
   isReplicating(): boolean;
   /** See ReplicaManager.describeRecordsMissingOnLeaders. */
@@ -170,9 +172,15 @@ export class BrokerStatus {
     const missing = describeMissingVoters(this.#options.raft.committedVoters, image);
     const clockProblem = this.#options.logDirectory.retentionClock.problem;
     const backupProblem = this.backup?.displacement ?? this.backup?.monitor.trouble();
-    const problems = [noController, diskProblem, clockProblem, backupProblem, this.#options.describeMissingRecords?.(), ...missing].filter(
-      (problem) => problem !== undefined,
-    );
+    const problems = [
+      noController,
+      diskProblem,
+      clockProblem,
+      backupProblem,
+      this.#options.describeMissingRecords?.(),
+      this.#options.describeDamage?.(),
+      ...missing,
+    ].filter((problem) => problem !== undefined);
     return this.#checkHealth(image, problems);
   }
 

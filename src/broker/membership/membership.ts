@@ -148,6 +148,7 @@ export class Membership {
       isRunning: () => (this.#isBroker ? this.lifecycle.isRunning : this.#hasCaughtUp),
       isStopping: () => this.#isStopping,
       isReplicating: () => replicaManager.isReplicating,
+      describeDamage: () => replicaManager.repairs.describe(),
       describeMissingRecords: () => replicaManager.describeRecordsMissingOnLeaders(),
     });
     replicaManager.onApplied(() => this.lifecycle.sendHeartbeatNow());

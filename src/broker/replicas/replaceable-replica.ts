@@ -1,9 +1,6 @@
 import type { EffectiveConfigs, MetadataImage } from '#metadata';
 
-/**
- * Whether the partition still has enough in-sync replicas for min.insync.replicas while this broker deletes its replica and copies it again
- * from the leader.
- */
+/** Whether the partition has enough in-sync replicas for min.insync.replicas without this broker. */
 export function staysWritableWithoutReplica(
   { topic, partition }: { readonly topic: string; readonly partition: number },
   { nodeId, image, configs }: { nodeId: number; image: MetadataImage; configs: EffectiveConfigs },

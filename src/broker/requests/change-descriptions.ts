@@ -36,6 +36,7 @@ import { unregisterController } from '#protocol/apis/unregister-controller.ts';
 import { updateFeatures } from '#protocol/apis/update-features.ts';
 import { writeTxnMarkers } from '#protocol/apis/write-txn-markers.ts';
 import { alterClusterGoals } from '#protocol/extensions/cluster-goals.ts';
+import { giveUpRange } from '#protocol/extensions/damaged-ranges.ts';
 import { electDesignatedLeaders, salvageReplica } from '#protocol/extensions/offline-partitions.ts';
 import { restoreRecords } from '#protocol/extensions/restore-records.ts';
 import type { Caller } from './caller.ts';
@@ -169,6 +170,10 @@ export const changesByApi: ReadonlyMap<number, Describe<Api>> = new Map([
   entry(salvageReplica, (request, response, image) => [
     { outcome: response, describe: () => `salvage the corrupt log of ${partitionName(request, image)}` },
   ]),
+  entry(giveUpRange, (request, response, image) => {
+    const describe = () => `give up offsets ${request.startOffset} to ${request.endOffset - 1n} of ${partitionName(request, image)}`;
+    return [{ outcome: response, describe }];
+  }),
   entry(restoreRecords, (request, response, image) => {
     const describe = () => `restore ${request.records!.length} bytes of records in ${partitionName(request, image)}`;
     return request.records === null ? [] : [{ outcome: response, describe }];

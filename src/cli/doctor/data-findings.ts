@@ -47,8 +47,10 @@ function describeFindings(findings: readonly RecoveryFinding[]): Finding[] {
     const advice =
       kind === 'corruptLog'
         ? 'The replica goes offline when the broker reads these bytes, which can be long after its start. It is then copied from the leader, or needs `kafka-lite-cluster topic recover`.'
-        : `The next start will ${steps}.`;
-    if (action === 'fail' || mayLoseRecords) {
+        : kind === 'damagedRange'
+          ? 'The broker repairs these offsets from a replica or the bucket when it reads them. Without a copy, run `kafka-lite-cluster topic recover`.'
+          : `The next start will ${steps}.`;
+    if (action === 'fail' || mayLoseRecords || kind === 'damagedRange') {
       const serious = `${advice} Acknowledged records may be missing: see docs/operating/lost-disks.md.`;
       return cases.map(({ detail }) => ({ what, level: 'fail', seen: `${detail}: ${means}`, advice: serious }));
     }

@@ -81,10 +81,10 @@ ${examplesHelp('topic alter orders --partitions=12', 'topic alter orders --repli
   addTopicCopyCommand(topic);
   addTopicExportCommand(topic);
   addTopicResendCommand(topic);
-  addClusterOptions(topic.command('recover [name]').description('bring back partitions that have no leader (default: of all topics)'))
+  addClusterOptions(topic.command('recover [name]').description('bring back leaderless or damaged partitions (default: of all topics)'))
     .option('-p, --partition <N>', 'recover only this partition')
     .option('--elect <broker>', 'elect the replica on this broker (default: highest leader epoch, then longest log)')
-    .option('--execute', 'run the unclean elections; without this option the command changes nothing')
+    .option('--execute', 'elect, and give up damaged offsets; without this option the command changes nothing')
     .option('--plan <id>', 'the id that the dry run has printed; --execute fails if the situation has changed since')
     .addHelpText(
       'after',

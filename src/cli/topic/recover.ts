@@ -3,11 +3,12 @@ import { type Cluster, type DescribedTopic, describeTopics, exactJson, nameOf } 
 import {
   executeRecoveries,
   type Failures,
+  isDamagePlan,
   isElectable,
   isLive,
   lastEpochOf,
-  type Plan,
   planRecoveries,
+  type Recovery,
   type Replica,
 } from '#client/recover/index.ts';
 import { parseInteger } from '../addresses.ts';
@@ -18,7 +19,7 @@ import { requireTopic } from '../common/require-topic.ts';
 import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printNotice } from '../print.ts';
-import { explainOutage, listSafeActions, planAsText } from './recovery-plan.ts';
+import { damageAsText, explainOutage, listSafeActions, planAsText } from './recovery-plan.ts';
 
 export interface TopicRecoverFlags extends AdminFlags {
   partition?: string;
@@ -28,7 +29,7 @@ export interface TopicRecoverFlags extends AdminFlags {
 }
 
 /**
- * `topic recover`: explains why partitions have no leader, and what an unclean election would lose. With --execute, runs these elections,
+ * `topic recover`: shows partitions without a leader or with damaged offsets, and what their recovery would lose. --execute accepts the loss,
  * but only if --plan shows that the operator has seen exactly this plan.
  */
 export async function topicRecover(topic: string | undefined, flags: TopicRecoverFlags): Promise<ExitCode> {
@@ -48,16 +49,17 @@ export async function topicRecover(topic: string | undefined, flags: TopicRecove
       throw new CliError(
         `The situation has changed since plan ${flags.plan}, or the flags differ. Nothing was changed. Run the command again without --execute.`,
       );
-    if (!flags.json) print(plans.map(planAsText).join('\n'));
+    if (!flags.json) print(plans.map((plan) => (isDamagePlan(plan) ? damageAsText(plan) : planAsText(plan))).join('\n'));
     const failures = flags.execute ? await executeRecoveries(cluster, plans) : undefined;
     if (flags.json)
       print(
         `${exactJson({ plan: planId, executed: flags.execute === true, partitions: plans.map((plan) => planAsJson(plan, failures)) })}\n`,
       );
 
-    if (plans.length === 0) printNotice('No offline partitions.');
-    else if (failures !== undefined) reportElections(plans, failures, flags);
+    if (plans.length === 0) printNotice('No offline partitions. No leader has found damaged offsets.');
+    else if (failures !== undefined) reportOutcome(plans, failures, flags);
     else if (plans.some(isElectable)) printNotice(`Dry run, nothing changed. To accept the loss and elect, add --execute --plan=${planId}`);
+    else if (plans.some(isDamagePlan)) printNotice(`Dry run, nothing changed. To accept the loss, add --execute --plan=${planId}`);
   };
   await withCluster(flags, run, { usesPrivateApis: true });
   return exitCodes.ok;
@@ -80,20 +82,27 @@ async function selectPartitions(cluster: Cluster, topic: string | undefined, ind
 }
 
 /** A hash of all that the operator's decision depends on. */
-function idOf(plans: readonly Plan[]): string {
-  const facts = plans.map(({ partition: { topicId, partition, leaderEpoch, eligible, replicas }, election }) => [
-    [topicId, partition, leaderEpoch, eligible],
-    replicas.map((replica) => ({ ...replica, problem: null })),
-    [election?.replica.broker, election?.loss],
-  ]);
+function idOf(plans: readonly Recovery[]): string {
+  const facts = plans.map((plan) => {
+    if (isDamagePlan(plan)) return plan;
+    const { election } = plan;
+    const { topicId, partition, leaderEpoch, eligible, replicas } = plan.partition;
+    return [
+      [topicId, partition, leaderEpoch, eligible],
+      replicas.map((replica) => ({ ...replica, problem: null })),
+      [election?.replica.broker, election?.loss],
+    ];
+  });
   return hash('sha256', exactJson(facts)).slice(0, 12);
 }
 
-/** @throws CliError if a partition still has no leader */
-function reportElections(plans: readonly Plan[], failures: Failures, { json }: TopicRecoverFlags): void {
+/** @throws CliError if a plan has failed */
+function reportOutcome(plans: readonly Recovery[], failures: Failures, { json }: TopicRecoverFlags): void {
   const elected = plans.filter(isElectable).filter((plan) => !failures.has(plan));
   if (!json)
     print(`\n${elected.map(({ partition, election }) => `Broker ${election.replica.broker} now leads ${nameOf(partition)}.\n`).join('')}`);
+  const givenUp = plans.filter((plan) => isDamagePlan(plan) && !failures.has(plan));
+  if (!json) print(givenUp.map(({ partition }) => `Gave up the damaged offsets of ${nameOf(partition)}.\n`).join(''));
   const reasons = Array.from(failures, ([{ partition }, failure]) =>
     failure === 'no replica'
       ? `${nameOf(partition)}: no replica to elect.`
@@ -102,7 +111,17 @@ function reportElections(plans: readonly Plan[], failures: Failures, { json }: T
   if (reasons.length > 0) throw new CliError(reasons.join(' '));
 }
 
-function planAsJson(plan: Plan, failures: Failures | undefined): object {
+function planAsJson(plan: Recovery, failures: Failures | undefined): object {
+  if (isDamagePlan(plan)) {
+    const {
+      partition: { topic, partition },
+      leader,
+      downBrokers,
+      damagedRanges,
+    } = plan;
+    const loss = { damagedRanges, tail: null, unconfirmed: null };
+    return { topic, partition, leader, downBrokers, loss, givenUp: failures !== undefined && !failures.has(plan) };
+  }
   const { partition, election } = plan;
   return {
     topic: partition.topic,

@@ -1,6 +1,7 @@
 /** Puts the plan for an offline partition into words. Ranges of offsets include both ends. */
 import { nameOf } from '#client';
 import {
+  type DamagePlan,
   type Election,
   type Evidence,
   isLive,
@@ -61,6 +62,21 @@ export function planAsText(plan: Plan): string {
   return `${nameOf(partition)} has no leader: ${explainOutage(partition)}.\n${table}${lines.map((line) => `  ${escapeControlCharacters(line)}\n`).join('')}`;
 }
 
+export function damageAsText({ partition, leader, damagedRanges, downBrokers }: DamagePlan): string {
+  const lines = downBrokers.map((broker) => `Possibly without loss: ${remedies.down(broker)}.`);
+  for (const range of damagedRanges) {
+    lines.push(explainDamage(range));
+    if (range.undecidedOffset < range.startOffset)
+      lines.push(`Warning: transactions from offset ${range.undecidedOffset} on are aborted if their commit may have been there.`);
+  }
+  const title = `${nameOf(partition)} is damaged on its leader, broker ${leader}, which has found no copy so far.`;
+  return `${title}\n${lines.map((line) => `  ${line}\n`).join('')}`;
+}
+
+function explainDamage(range: OffsetRange): string {
+  return `Lost: ${formatOffsets(range)} (damaged). Consumers skip to offset ${range.endOffset}.`;
+}
+
 function replicaRow(replica: Replica, { candidates }: Plan): string[] {
   if (!isLive(replica)) return [String(replica.broker), replica.state, '?', '?', '?', '?', ''];
   const { broker, state, logStartOffset, logEndOffset, highWatermark } = replica;
@@ -84,7 +100,7 @@ function explainNoElection({ candidates }: Plan): string {
 function explainElection({ replica, loss: { damagedRanges, tail, unconfirmed } }: Election): string[] {
   const { broker, state, openTransactionOffset } = replica;
   const lines = [`Election: broker ${broker}${state === 'corrupt' ? ', after setting the unusable bytes of its log aside' : ''}.`];
-  for (const range of damagedRanges) lines.push(`Lost: ${formatOffsets(range)} (damaged). Consumers skip to offset ${range.endOffset}.`);
+  for (const range of damagedRanges) lines.push(explainDamage(range));
   if (tail !== null) lines.push(`Lost: ${explainTail(tail)} New records start at offset ${replica.logEndOffset}.`);
   if (damagedRanges.length === 0 && tail === null && unconfirmed === null) return [...lines, 'Lost: nothing.'];
   if (unconfirmed !== null)

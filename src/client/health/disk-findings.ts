@@ -1,5 +1,5 @@
 import { formatBytes } from '#notation';
-import type { SetAsideItem } from '#storage';
+import type { OffsetRange, SetAsideItem } from '#storage';
 import type { Finding } from './finding.ts';
 
 /** A data directory, from DescribeLogDirs. */
@@ -14,6 +14,7 @@ export interface DirectoryStatus {
   readonly freeBytes: number | undefined;
   readonly totalBytes: number | undefined;
   readonly setAside?: readonly ListedItem[];
+  readonly damagedRanges?: readonly (OffsetRange & { readonly partition: string })[];
 }
 
 type ListedItem = Omit<SetAsideItem, 'partition'>;
@@ -27,8 +28,21 @@ const lowSpaceBytes = 4 * 1024 ** 3;
 export function directoryFindings(directories: readonly DirectoryStatus[]): Finding[] {
   return directories.flatMap((directory) => [
     directoryFinding(directory),
+    ...damageFindings(directory),
     ...setAsideFindings(`Set aside on broker ${directory.broker}`, directory.setAside ?? []),
   ]);
+}
+
+function damageFindings({ broker, damagedRanges = [] }: DirectoryStatus): Finding[] {
+  return Array.from(
+    Map.groupBy(damagedRanges, ({ partition }) => partition),
+    ([partition, ranges]) => ({
+      what: `Damage on broker ${broker}`,
+      level: 'fail',
+      seen: `offsets ${ranges.map(({ startOffset, endOffset }) => `${startOffset} to ${endOffset - 1n}`).join(', ')} of ${partition} cannot be read`,
+      advice: 'Start all brokers, so that this one finds a copy. If no copy is left: kafka-lite-cluster topic recover',
+    }),
+  );
 }
 
 /** Lists the bytes that a broker has set aside. Only the last line has the advice, because it is the same for all. */

@@ -216,13 +216,14 @@ async function describeDirectories(cluster: Cluster, broker: number): Promise<Di
     cluster.send(broker, describeLogDirs, { topics: [] }, { timeoutMs: brokerTimeoutMs, channel: 'doctor' }),
   );
   const reportedBytes = (bytes: bigint) => (bytes < 0n ? undefined : Number(bytes));
-  return (response?.results ?? []).map(({ errorCode, logDir, totalBytes, usableBytes, isCordoned, setAside }) => ({
+  return (response?.results ?? []).map(({ errorCode, logDir, totalBytes, usableBytes, isCordoned, setAside, damagedRanges }) => ({
     broker,
     path: logDir,
     isOffline: errorCode !== 'NONE',
     isCordoned,
     freeBytes: reportedBytes(usableBytes),
     totalBytes: reportedBytes(totalBytes),
+    damagedRanges,
     setAside: setAside.map((item) => ({ ...item, bytes: Number(item.bytes), timeMs: Number(item.timeMs) })),
   }));
 }

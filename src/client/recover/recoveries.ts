@@ -1,28 +1,37 @@
 import type { ErrorName } from '#protocol';
+import { giveUpRange } from '#protocol/extensions/damaged-ranges.ts';
 import { electDesignatedLeaders, salvageReplica } from '#protocol/extensions/offline-partitions.ts';
 import type { DescribedTopic } from '../admin/describe-topics.ts';
 import type { Cluster } from '../cluster.ts';
+import { type DamagePlan, inspectDamagedPartitions } from './damaged-partitions.ts';
 import { inspectOfflinePartitions, logScanTimeoutMs, partitionsPerRequest } from './inspect.ts';
 import { type Election, type Plan, planRecovery } from './plan.ts';
 
+/** What to do with a partition without a leader, or with the damaged ranges of a leader. */
+export type Recovery = Plan | DamagePlan;
 type ElectablePlan = Plan & { readonly election: Election };
 type Outcome = { readonly errorCode: ErrorName; readonly errorMessage: string | null };
 /** Why plans were not carried out. */
-export type Failures = Map<Plan, Outcome | 'no replica'>;
+export type Failures = Map<Recovery, Outcome | 'no replica'>;
 
 /** Finds what `topic recover` would do for these topics. Changes nothing. @param broker the replica to elect; by default the best one */
-export async function planRecoveries(cluster: Cluster, topics: readonly DescribedTopic[], broker?: number): Promise<Plan[]> {
-  return (await inspectOfflinePartitions(cluster, topics)).map((partition) => planRecovery(partition, broker));
+export async function planRecoveries(cluster: Cluster, topics: readonly DescribedTopic[], broker?: number): Promise<Recovery[]> {
+  const offline = await inspectOfflinePartitions(cluster, topics);
+  return [...offline.map((partition) => planRecovery(partition, broker)), ...(await inspectDamagedPartitions(cluster, topics))];
 }
 
-export function isElectable(plan: Plan): plan is ElectablePlan {
+export function isDamagePlan(plan: Recovery): plan is DamagePlan {
+  return 'damagedRanges' in plan;
+}
+
+export function isElectable(plan: Recovery): plan is ElectablePlan {
   return plan.election !== undefined;
 }
 
-/** Runs the planned unclean elections, which can lose records. */
-export async function executeRecoveries(cluster: Cluster, plans: readonly Plan[]): Promise<Failures> {
-  const failures: Failures = new Map(plans.filter((plan) => !isElectable(plan)).map((plan) => [plan, 'no replica']));
-  const check = (plan: Plan, outcome: Outcome) => {
+/** Runs the planned unclean elections, and gives up the planned offsets. Both can lose records. */
+export async function executeRecoveries(cluster: Cluster, plans: readonly Recovery[]): Promise<Failures> {
+  const failures: Failures = new Map(plans.filter((plan) => !isElectable(plan) && !isDamagePlan(plan)).map((plan) => [plan, 'no replica']));
+  const check = (plan: Recovery, outcome: Outcome) => {
     if (outcome.errorCode !== 'NONE') failures.set(plan, outcome);
   };
   for (const plan of plans.filter(isElectable)) {
@@ -41,6 +50,12 @@ export async function executeRecoveries(cluster: Cluster, plans: readonly Plan[]
     }));
     const response = await cluster.send('controller', electDesignatedLeaders, { partitions });
     for (const [index, plan] of batch.entries()) check(plan, response.partitions[index] ?? response);
+  }
+  for (const plan of plans.filter(isDamagePlan)) {
+    for (const range of plan.damagedRanges) {
+      check(plan, await cluster.send(plan.leader, giveUpRange, { ...plan.partition, ...range }, { timeoutMs: logScanTimeoutMs }));
+      if (failures.has(plan)) break;
+    }
   }
   return failures;
 }

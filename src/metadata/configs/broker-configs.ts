@@ -222,7 +222,7 @@ const logConfigs = [
     'log.segment.check.interval.ms',
     'long',
     86_400_000,
-    'How often closed segments are read in the background, at 4 MiB/s, to find corrupt records. A corrupt replica is copied again from the leader. 0 disables the check. Apache Kafka has no such check.',
+    'How often closed segments are read in the background, at 4 MiB/s, to find corrupt records. They are repaired from a replica or the bucket. 0 disables the check. Apache Kafka has no such check.',
     { rule: between(0, 2_147_483_647) },
   ),
   defineConfig(

@@ -5,6 +5,7 @@ import { brokerReport } from './broker-report.ts';
 import { alterCertificates, describeCertificates, issueCertificate } from './certificates.ts';
 import { alterClusterGoals, describeClusterGoals } from './cluster-goals.ts';
 import { compareClusters } from './compare-clusters.ts';
+import { giveUpRange, readIntactBatches } from './damaged-ranges.ts';
 import { describeBackup } from './describe-backup.ts';
 import { describeGroupHistory } from './group-history.ts';
 import { describeReplicas, electDesignatedLeaders, salvageReplica } from './offline-partitions.ts';
@@ -31,5 +32,7 @@ export const privateApis: ReadonlyMap<number, Api> = new Map(
     raiseTieredStart,
     awaitBackup,
     compareClusters,
+    readIntactBatches,
+    giveUpRange,
   ].map((api: Api) => [api.key, api]),
 );

@@ -107,6 +107,11 @@ export const fetchPartitionExtensions = {
 export const describeLogDirsResultExtensions = {
   /** The `-stray` directories with bytes that the broker could not use, oldest first. */
   setAside: array({ path: string(), bytes: int64(), timeMs: int64(), reason: string() }, { versions: '2+', tag: 10_000, ignorable: true }),
+  /** Offsets that are not repaired yet. `endOffset` is exclusive. The outcome of transactions from `undecidedOffset` up to them is unknown. */
+  damagedRanges: array(
+    { partition: string(), startOffset: int64(), endOffset: int64(), undecidedOffset: int64() },
+    { versions: '2+', tag: 10_005, ignorable: true },
+  ),
 };
 
 /** Fields of an acknowledgement batch in a ShareAcknowledge request. */

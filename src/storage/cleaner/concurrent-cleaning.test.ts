@@ -218,14 +218,17 @@ describe('other operations during a compaction', () => {
     expect(log.segments.count).toBeLessThan(before);
   });
 
-  test('a log is marked as failed when compaction reads a corrupt batch', async () => {
+  test('compaction stops at a damaged batch, and continues when the damage is gone', async () => {
     const { world, log, directory } = await createDirtyLog();
     world.disk.flipBit('/data/orders-0/00000000000000000000.log', 100);
 
     await directory.clean();
 
-    expect(log.failure?.message).toContain('whose CRC does not match');
-    expect(incompleteFiles(world)).toEqual([]);
+    expect(log.segments.damagedRanges[0]?.fault).toContain('whose CRC does not match');
+    expect([incompleteFiles(world), log.compaction.cleanedOffset]).toEqual([[], 0n]);
+    await directory.damagedLogs.giveUp(log, log.segments.damagedRanges[0]!);
+    await directory.clean();
+    expect(log.compaction.cleanedOffset).toBeGreaterThan(0n);
   });
 
   test('a failed fsync during a compaction takes the data directory offline', async () => {

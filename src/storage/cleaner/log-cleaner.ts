@@ -4,6 +4,7 @@ import { CorruptLogError, NoSpaceError } from '../format/errors.ts';
 import { isCompacted } from '../format/log-config.ts';
 import type { LogHost } from '../log/log-host.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
+import { DamagedRangeError } from '../segment/damaged-ranges.ts';
 import { StaleViewError } from '../segment/segment-view.ts';
 import { type CleanerSettings, Cleaning } from './cleaning.ts';
 import { type DirtySection, findDirtySection } from './dirty-section.ts';
@@ -59,6 +60,11 @@ export class LogCleaner {
     return this.#cleanings.run(() => this.#cleanLog({ ...defaultCleanerSettings, ...settings }));
   }
 
+  /** Runs another rewrite of segments between two compactions. It gets the signal of {@link stop}. */
+  runExclusively<Result>(rewrite: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
+    return this.#cleanings.run(() => rewrite(this.#stop.signal));
+  }
+
   async #cleanLog(settings: CleanerSettings): Promise<boolean> {
     const next = this.#stop.signal.aborted ? undefined : this.#findDirtiestLog();
     if (next === undefined) return false;
@@ -85,6 +91,8 @@ export class LogCleaner {
     let dirtiest: { log: PartitionLog; section: DirtySection } | undefined;
     for (const log of this.#logs()) {
       if (!isCompacted(log.config) || log.failure !== undefined || this.#uncleanable.has(log)) continue;
+      // Wait for the repair. A damaged value could otherwise outlive its tombstone.
+      if (log.segments.damagedRanges.length > 0) continue;
       this.#rollOldSegment(log, now);
       const section = findDirtySection(log, now);
       if (section?.isDue && section.dirtyRatio > (dirtiest?.section.dirtyRatio ?? 0)) dirtiest = { log, section };
@@ -106,6 +114,7 @@ export class LogCleaner {
     const partition = log.name;
     // Do not report an aborted compaction. A failure of the log or the data directory was already logged.
     if (error instanceof StaleViewError || log.failure || this.#host.health.failure || this.#stop.signal.aborted) return;
+    if (error instanceof DamagedRangeError) return;
     if (error instanceof CorruptLogError) {
       log.markCorrupt(error);
     } else if (error instanceof NoSpaceError) {

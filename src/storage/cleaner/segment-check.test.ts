@@ -4,13 +4,13 @@ import { batchOf, createLog, readBatches, startWorld } from '../testing.ts';
 const file = '/data/orders-0/00000000000000000000.log';
 
 /** Creates a log of three segments, corrupts the first one, and runs the segment check. */
-async function checkCorruptLog({ at, isReplaceable }: { at: number; isReplaceable: boolean }) {
+async function checkCorruptLog(at: number) {
   const world = startWorld();
   const { directory, log } = await createLog(world, { segmentBytes: 200 });
   for (const text of ['a', 'b', 'c']) log.append(batchOf([text.repeat(100)]), { leaderEpoch: 0, origin: 'client' });
   await log.flush();
   world.disk.flipBit(file, at);
-  directory.startHousekeeping({ segmentCheck: { intervalMs: 1000, isReplaceable: () => isReplaceable } });
+  directory.startHousekeeping({ segmentCheck: { intervalMs: 1000 } });
   for (let i = 0; i < 10; i++) await world.clock.advance(100);
   return { directory, log };
 }
@@ -19,19 +19,12 @@ test.each([
   { what: 'the base offset', at: 7 },
   { what: 'the leader epoch', at: 14 },
   { what: 'a record', at: 90 },
-])('a flipped bit in $what of an inactive segment is detected, and the log is marked as failed', async ({ at }) => {
-  const { directory, log } = await checkCorruptLog({ at, isReplaceable: true });
+])('a flipped bit in $what of an inactive segment is detected, and the log stays online', async ({ at }) => {
+  const { directory, log } = await checkCorruptLog(at);
 
-  expect(log.failure?.message).toContain(`${file} is corrupt`);
-  expect(directory.segmentCheck.corruptSegments).toBe(1);
-});
-
-test('the segment check leaves a corrupt log online if no other replica can take over', async () => {
-  const { directory, log } = await checkCorruptLog({ at: 90, isReplaceable: false });
-
-  expect(directory.segmentCheck.corruptSegments).toBe(1);
-  expect(log.failure).toBeUndefined();
+  expect(log.segments.damagedRanges).toMatchObject([{ startOffset: 0n, endOffset: 1n, fault: expect.stringContaining(file) }]);
   expect((await readBatches(log, 1n, 1000, 3n)).length).toBeGreaterThan(0);
+  expect(directory.segmentCheck.corruptSegments).toBe(1);
 });
 
 test('the segment check reads each intact segment once per interval', async () => {
@@ -40,7 +33,7 @@ test('the segment check reads each intact segment once per interval', async () =
   for (const text of ['a', 'b', 'c']) log.append(batchOf([text.repeat(100)]), { leaderEpoch: 0, origin: 'client' });
   await log.flush();
   const closedBytes = (log.segments.size / 3) * 2;
-  directory.startHousekeeping({ segmentCheck: { intervalMs: 1000, isReplaceable: () => true } });
+  directory.startHousekeeping({ segmentCheck: { intervalMs: 1000 } });
 
   await world.clock.advance(1000);
   expect(directory.segmentCheck.checkedBytes).toBe(closedBytes);

@@ -1,6 +1,7 @@
 import { type Clock, type Logger, sleep } from '#platform';
 import { CorruptLogError } from '../format/errors.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
+import { DamagedRangeError } from '../segment/damaged-ranges.ts';
 import type { Segment } from '../segment/segment.ts';
 import { createIoQuota, walkSegment } from './segment-walk.ts';
 
@@ -16,18 +17,9 @@ const maxFirstDelayMs = 3_600_000;
 export interface SegmentCheckOptions {
   /** Pause between two checks of all segments; 0 disables the checks. */
   readonly intervalMs: number;
-  /**
-   * Returns true if the broker can replace a corrupt replica: other replicas have the records, and the partition stays writable during the
-   * copy.
-   */
-  readonly isReplaceable: (log: PartitionLog) => boolean;
 }
 
-/**
- * Reads all inactive segments in the background, to find corruption in records that clients rarely fetch. Marks a corrupt log as failed, so
- * that the broker copies it again from the leader. If no other replica can take over, the log stays online, because its intact records
- * can still be read.
- */
+/** Reads all inactive segments in the background, to find damage that clients rarely fetch while other copies are still intact. */
 export class SegmentCheck {
   /** Number of corrupt segments that were found since the broker started. */
   corruptSegments = 0;
@@ -51,7 +43,7 @@ export class SegmentCheck {
     const { signal } = this.#stop;
     await sleep(this.#clock, Math.min(options.intervalMs, maxFirstDelayMs), signal);
     while (!signal.aborted) {
-      await this.#checkAllSegments(options);
+      await this.#checkAllSegments();
       await sleep(this.#clock, options.intervalMs, signal);
     }
   }
@@ -60,36 +52,37 @@ export class SegmentCheck {
     this.#stop.abort();
   }
 
-  async #checkAllSegments(options: SegmentCheckOptions): Promise<void> {
+  async #checkAllSegments(): Promise<void> {
     for (const log of this.#logs()) {
       // Skip the active segment, because it still changes.
       for (const segment of log.segments.list.slice(0, -1)) {
         if (this.#stop.signal.aborted || log.failure !== undefined) break;
-        await this.#checkSegment(log, segment, options);
+        await this.#checkSegment(log, segment);
       }
     }
   }
 
-  async #checkSegment(log: PartitionLog, segment: Segment, { isReplaceable }: SegmentCheckOptions): Promise<void> {
-    try {
-      await this.#read(log, segment);
-    } catch (error) {
-      // Ignore other errors, such as too many open files, because they are temporary. The next check reads the segment again.
-      if (!(error instanceof CorruptLogError) || this.#stop.signal.aborted) return;
-      this.corruptSegments++;
-      if (isReplaceable(log)) log.markCorrupt(error);
-      else
-        this.#logger.error(
-          { partition: log.name, file: error.path },
-          `${error.message}. No other replica can take over now, so this replica stays online. Its intact records can still be read`,
-        );
+  async #checkSegment(log: PartitionLog, segment: Segment): Promise<void> {
+    for (let offset = log.logStartOffset, isCounted = false; offset < segment.endOffset; isCounted = true) {
+      try {
+        return await this.#read(log, segment, offset);
+      } catch (error) {
+        // Ignore other errors, such as too many open files, because they are temporary. The next check reads the segment again.
+        if (!(error instanceof DamagedRangeError || error instanceof CorruptLogError) || this.#stop.signal.aborted) return;
+        if (!isCounted) this.corruptSegments++;
+        if (error instanceof CorruptLogError) {
+          this.#logger.error({ partition: log.name, file: error.path }, `${error.message}. The intact records can still be read`);
+          return;
+        }
+        offset = error.endOffset;
+      }
     }
   }
 
-  async #read(log: PartitionLog, segment: Segment): Promise<void> {
-    const { segments, logStartOffset } = log;
+  async #read(log: PartitionLog, segment: Segment, offset: bigint): Promise<void> {
+    const { segments } = log;
     if (!segments.contains(segment, 0) || !segments.isSynced(segment)) return;
-    const start = { view: segments.view(segment.baseOffset), segment, offset: logStartOffset };
+    const start = { view: segments.view(segment.baseOffset), segment, offset };
     const walk = { log, clock: this.#clock, ioBufferBytes, ioQuota: this.#ioQuota, maxBytesPerSecond, signal: this.#stop.signal };
     await walkSegment(start, walk, ({ sizeInBytes }) => {
       this.checkedBytes += sizeInBytes;

@@ -31,7 +31,7 @@ export class SegmentCopy {
     this.segment.addToIndexes(new RecordBatch(bytes));
     this.#pending.push(bytes);
     this.#pendingBytes += bytes.length;
-    if (this.#pendingBytes >= writeBufferBytes) this.#write();
+    if (this.#pendingBytes >= writeBufferBytes) this.write();
   }
 
   /**
@@ -62,14 +62,15 @@ export class SegmentCopy {
 
   #writeAll(): DiskFile[] {
     try {
-      this.#write();
+      this.write();
       return this.segment.writeIndexes();
     } catch (error) {
       throw error instanceof DiskError ? this.#host.health.handleDiskError(error, this.segment.path('.log')) : error;
     }
   }
 
-  #write(): void {
+  /** Writes the added batches, so that they can be read. */
+  write(): void {
     if (this.#pendingBytes === 0) return;
     this.segment.openFile!.write(this.#pending, this.#written);
     this.#written += this.#pendingBytes;

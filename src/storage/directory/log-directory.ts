@@ -49,6 +49,7 @@ import { LastRun } from '../recovery/last-run.ts';
 import type { RecoveredLog } from '../recovery/recover-log.ts';
 import { Repairs } from '../recovery/repairs.ts';
 import { defaultSetAsideBytes, journalOwner, SetAside } from '../recovery/set-aside.ts';
+import { DamagedLogs } from '../repair/damaged-logs.ts';
 import { IndexCache } from '../segment/index-file.ts';
 import { DirectoryCheckpoints } from './directory-checkpoints.ts';
 import { lockDataDirectory } from './lock-directory.ts';
@@ -97,6 +98,7 @@ export class LogDirectory {
   readonly monitor: DiskMonitor;
   readonly retentionClock: RetentionClock;
   readonly segmentCheck: SegmentCheck;
+  readonly damagedLogs: DamagedLogs;
   readonly setAside: SetAside;
   readonly nameRules: NameRules;
   readonly #options: LogDirectoryOptions;
@@ -199,7 +201,9 @@ export class LogDirectory {
       hasSpaceFor: (bytes) => this.monitor.hasSpaceFor(bytes),
       failed: handleError,
     });
+    const damagedLogs = new Set<PartitionLog>();
     this.#host = {
+      damagedLogs,
       disk,
       clock,
       random,
@@ -230,6 +234,7 @@ export class LogDirectory {
       syncDataDirectory: () => this.#directorySync.run(),
     };
     this.#cleaner = new LogCleaner(this.#host, () => [...this.#usedLogs]);
+    this.damagedLogs = new DamagedLogs(this.#host, this.#cleaner, damagedLogs);
     this.segmentCheck = new SegmentCheck({ clock, logger: this.#logger, logs: () => [...this.#usedLogs] });
   }
 

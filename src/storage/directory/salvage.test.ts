@@ -174,7 +174,7 @@ test('a power failure at any time leaves either the corrupt or the salvaged log,
     await running;
 
     const second = await openDirectory(world, { config });
-    const isCorrupt = second.failedPartition('orders', 0) !== undefined;
+    const isCorrupt = second.failedPartition('orders', 0) !== undefined || second.damagedLogs.all.length > 0;
     outcomes.add(isCorrupt ? 'corrupt' : 'salvaged');
     if (isCorrupt) expect(await salvage(second), `${step} steps`).toEqual(expected);
     expect(await contentOf(second.partition('orders', 0)!), `${step} steps`).toEqual(without(content, 6, 12));

@@ -6,6 +6,7 @@
  * marker, it discards the incomplete copy and renames the directory back. The log then counts as corrupt without a recovery, because the
  * checkpoints of the data directory are those of the copy. The marker has the old values.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { type Clock, type Disk, DiskError } from '#platform';
 import { batchesIn, buildEmptyBatch, KafkaError, maxOffset, minOffset, type RecordBatch } from '#protocol';
@@ -14,6 +15,8 @@ import { derivedSuffixes, parseStrayDirectoryName, partitionDirectoryName, segme
 import { keepEntriesOf, readKeptEntries } from '../journal/kept-entries.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import { IntactBatches } from '../recovery/intact-batches.ts';
+import { buildLostMarker } from '../repair/filler.ts';
+import type { OpenTransaction } from '../segment/damaged-ranges.ts';
 import type { DirectoryCheckpoints } from './directory-checkpoints.ts';
 import type { FailedPartition } from './partition-loader.ts';
 
@@ -132,38 +135,56 @@ interface Scan {
 
 type Visit = (batch: Buffer) => Promise<void> | undefined;
 
-async function scan(log: CorruptLog, visit: Visit | undefined): Promise<Scan> {
+async function scan(log: CorruptLog, visit: Visit = () => undefined): Promise<Scan> {
   const intact = new IntactBatches({ ...log, journaled: await readJournaledBatches(log) });
   const logStartOffset = maxOffset(log.logStartOffset, intact.baseOffset);
   const epochEnds = new Map<number, bigint>();
   const damagedRanges: LogSummary['damagedRanges'] = [];
-  /** First offsets of the open transactions by producer id, oldest first. */
-  const transactions = new Map<bigint, bigint>();
+  /** The open transactions by producer id, oldest first. */
+  const transactions = new Map<bigint, OpenTransaction>();
+  /** The producers whose abort marker may be lost. Their transactions are aborted, because a later commit would expose the records. */
+  const undecided = new Set<bigint>();
+  const abort = (producerId: bigint, offset: bigint, leaderEpoch: number) => {
+    const marker = buildLostMarker({ ...transactions.get(producerId)!, type: 'ABORT', offset }, leaderEpoch);
+    transactions.delete(producerId);
+    undecided.delete(producerId);
+    return marker;
+  };
   let openTransactionOffset: bigint | undefined;
   let timestamp = -1n;
   const { scheduler } = log.clock;
   for await (const { batch, damagedFrom } of intact) {
-    const { baseOffset, lastOffset, producerId, partitionLeaderEpoch: leaderEpoch } = batch;
+    const { baseOffset, lastOffset, producerId, producerEpoch, partitionLeaderEpoch: leaderEpoch } = batch;
     if (damagedFrom !== undefined) {
       if (baseOffset > logStartOffset) damagedRanges.push({ startOffset: maxOffset(damagedFrom, logStartOffset), endOffset: baseOffset });
-      openTransactionOffset ??= transactions.values().next().value;
+      openTransactionOffset ??= transactions.values().next().value?.currentTxnFirstOffset;
+      let from = damagedFrom;
+      for (const id of transactions.keys()) {
+        undecided.add(id);
+        if (from < baseOffset) await visit(abort(id, from++, leaderEpoch));
+      }
       // The empty batches get the later leader epoch. So a follower with other records from an earlier epoch truncates them.
-      for (let from = damagedFrom; from < baseOffset; from += maxEmptyOffsets) {
+      for (; from < baseOffset; from += maxEmptyOffsets) {
         const endOffset = minOffset(baseOffset, from + maxEmptyOffsets);
-        await visit?.(buildEmptyBatch({ baseOffset: from, endOffset, leaderEpoch, timestamp }));
+        await visit(buildEmptyBatch({ baseOffset: from, endOffset, leaderEpoch, timestamp }));
       }
     }
+    const bytes = batch.isControl && undecided.has(producerId) ? abort(producerId, baseOffset, leaderEpoch) : batch.buffer;
     if (batch.isControl) transactions.delete(producerId);
-    else if (batch.isTransactional && !transactions.has(producerId)) transactions.set(producerId, baseOffset);
+    else if (batch.isTransactional && !transactions.has(producerId))
+      transactions.set(producerId, { producerId, producerEpoch, currentTxnFirstOffset: baseOffset });
     epochEnds.set(leaderEpoch, lastOffset + 1n);
     timestamp = batch.maxTimestamp;
-    await visit?.(batch.buffer);
+    await visit(bytes);
     await scheduler.pause();
   }
   const logEndOffset = maxOffset(intact.endOffset, logStartOffset);
   const formerEndOffset = maxOffset(logEndOffset, maxOffset(log.endOffset, log.highWatermark));
   const hasItsEnd = formerEndOffset === logEndOffset && (log.isEndExact || !intact.isDamagedAtEnd);
-  if (!hasItsEnd) openTransactionOffset ??= transactions.values().next().value;
+  if (!hasItsEnd) openTransactionOffset ??= transactions.values().next().value?.currentTxnFirstOffset;
+  // No leader has written in the current leader epoch, so followers truncate their own records at these offsets.
+  for (const [index, id] of [...(hasItsEnd ? undecided : transactions).keys()].entries())
+    await visit(abort(id, intact.endOffset + BigInt(index), log.leaderEpoch));
   const summary = {
     logStartOffset,
     logEndOffset,

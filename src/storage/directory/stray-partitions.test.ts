@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import { defaultLogConfig, type LogDirectory } from '../index.ts';
-import { batchOf, contentOf, openDirectory, readBatches, startWorld, topicId, type World } from '../testing.ts';
+import { CorruptLogError, defaultLogConfig, type LogDirectory } from '../index.ts';
+import { batchOf, contentOf, openDirectory, startWorld, topicId, type World } from '../testing.ts';
 
 const file = '/data/orders-0/00000000000000000000.log';
 const producerAppend = { leaderEpoch: 0, origin: 'client' } as const;
 
 /**
- * Creates partitions orders-0 and bills-0 with three flushed records each. Then kills the broker, and corrupts the last batch of orders-0.
+ * Creates partitions orders-0 and bills-0 with three flushed records each. Then kills the broker, and overwrites the end of orders-0.
  */
-async function createCorruptPartition(): Promise<World> {
+async function createCorruptPartition({ isOverwritten = true } = {}): Promise<World> {
   const world = startWorld();
   const directory = await openDirectory(world);
   for (const topic of ['orders', 'bills']) {
@@ -19,7 +19,7 @@ async function createCorruptPartition(): Promise<World> {
   }
   await directory.checkpoint();
   world.disk = world.disk.restart();
-  world.disk.flipBit(file, world.disk.stat(file)!.size - 1);
+  if (isOverwritten) await world.disk.replace(file, Buffer.from(world.disk.readFile(file)).fill('x', 100));
   return world;
 }
 
@@ -101,14 +101,12 @@ describe('a partition with corrupt files', () => {
     expect((await openDirectory(world)).failedPartitions()).toEqual([]);
   });
 
-  test('a partition directory can be renamed to -stray after a fetch has detected corruption in the log', async () => {
-    const world = await createCorruptPartition();
-    world.disk.flipBit(file, world.disk.stat(file)!.size - 1);
+  test('a partition directory can be renamed to -stray after its open log was marked as corrupt', async () => {
+    const world = await createCorruptPartition({ isOverwritten: false });
     const directory = await openDirectory(world);
     const log = directory.partition('orders', 0)!;
-    world.disk.flipBit(file, 80);
     const flushed = log.flush();
-    await expect(readBatches(log, 0n, 1000, 3n)).rejects.toThrow('corrupt');
+    log.markCorrupt(new CorruptLogError(file, 'corrupt'));
 
     await directory.renameToStray('orders', 0);
 

@@ -20,6 +20,8 @@ export interface ScanOptions {
   gaps: boolean;
   /** Checks a batch that follows an offset gap, if `gaps` is true. Returns what is wrong with the batch; undefined if it is valid. */
   checkGap?: (batch: RecordBatch, gap: { startOffset: bigint; position: number }) => string | undefined;
+  /** Returns what else is wrong with a batch; undefined if it is valid. */
+  check?: (batch: RecordBatch, position: number) => string | undefined;
   /**
    * Highest offset that the file may contain. A batch with a higher offset is corrupt, even if its CRC is correct, because the CRC does not
    * cover the base offset.
@@ -71,6 +73,7 @@ export function scanBatches(
     // The CRC of a batch cannot detect a wrong leader epoch, because it does not cover this field.
     const fault =
       describeInvalidBatch(batch, nextOffset, options) ??
+      options.check?.(batch, position) ??
       (batch.baseOffset > nextOffset ? options.checkGap?.(batch, { startOffset: nextOffset, position }) : undefined) ??
       (batch.partitionLeaderEpoch < epoch ? describeDecreasedEpoch(batch, epoch) : undefined) ??
       (options.lastOffset !== undefined && batch.lastOffset > options.lastOffset
@@ -88,6 +91,13 @@ export function scanBatches(
 /** Size of the batch that starts at byte `at`, including its header, according to its length field. */
 export function batchSizeAt(bytes: Buffer, at: number): number {
   return bytes.readInt32BE(at + lengthFieldPosition) + logOverheadBytes;
+}
+
+/** Copies bytes into a batch whose length field matches them. */
+export function withOwnLength(bytes: Buffer): RecordBatch {
+  const copy = Buffer.from(bytes);
+  copy.writeInt32BE(bytes.length - logOverheadBytes, lengthFieldPosition);
+  return new RecordBatch(copy);
 }
 
 /** The offset after the last record of one or more complete batches. */
@@ -171,7 +181,8 @@ export function findValidBatchAfter(file: DiskFile, from: number, to: number, mi
   return undefined;
 }
 
-function nextBatchCandidate(window: Buffer, at: number): number {
+/** The next position after `at` with the magic byte of a batch; -1 if there is none. */
+export function nextBatchCandidate(window: Buffer, at: number): number {
   const index = window.indexOf(2, at + 1 + magicBytePosition);
   return index < 0 ? -1 : index - magicBytePosition;
 }

@@ -51,6 +51,13 @@ export class EpochCache {
     return this.#entries.findLast((entry) => entry.startOffset <= offset)?.epoch;
   }
 
+  /** Checks the leader epoch of a batch, which its CRC does not cover. Returns undefined if it is correct. */
+  describeWrongEpoch({ baseOffset, partitionLeaderEpoch }: { baseOffset: bigint; partitionLeaderEpoch: number }): string | undefined {
+    const epoch = this.epochOf(baseOffset);
+    if (epoch === undefined || partitionLeaderEpoch === -1 || partitionLeaderEpoch === epoch) return undefined;
+    return `a batch with leader epoch ${partitionLeaderEpoch}, expected ${epoch}`;
+  }
+
   /**
    * Finds the end offset of a leader epoch, for an OffsetForLeaderEpoch response. If the log has no records of this epoch, returns the next
    * lower epoch in the log and its end offset. If there is no lower epoch, returns the start offset of the first epoch in the log. Returns

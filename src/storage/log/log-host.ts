@@ -33,6 +33,8 @@ export interface LogHost extends SegmentsHost {
   readonly readAhead: ReadAhead;
   readonly decompression: DecompressionAccount | undefined;
   readonly checkpoints: LogCheckpoints;
+  /** Gets each log in which a damaged range is found. */
+  readonly damagedLogs: { add(log: { readonly name: string }): void };
   readonly setAside: Pick<SetAside, 'add'>;
   /**
    * Whether the last producer snapshot of a log ends before the recent batches of its producers. Apache Kafka can then detect duplicates of

@@ -49,7 +49,7 @@ export interface Log {
   /**
    * Reads whole batches, starting with the one that contains the fetch offset. Returns no batches at the log end offset, and a promise only if
    * it must wait for the disk. The result belongs to one version of the log, whatever changes during the read.
-   * @throws KafkaError OFFSET_OUT_OF_RANGE outside logStartOffset..logEndOffset; CorruptLogError
+   * @throws KafkaError OFFSET_OUT_OF_RANGE outside logStartOffset..logEndOffset; DamagedRangeError; CorruptLogError
    */
   read<Request extends ReadRequest>(request: Request): LogRead<RecordsFor<Request>> | Promise<LogRead<RecordsFor<Request>>>;
   /**

@@ -13,6 +13,8 @@ import { type ProducerBatch, ProducerStates } from '../producers/producer-state.
 import { type LogRead, LogReader, type ReadRequest, type RecordsFor } from '../read/log-reader.ts';
 import type { PartitionTail } from '../read/tail-cache.ts';
 import type { RecoveredLog } from '../recovery/recover-log.ts';
+import type { DamageScanOptions } from '../segment/damage-scan.ts';
+import { describeOffsets } from '../segment/damaged-ranges.ts';
 import { maxRelativeOffset, type Segment } from '../segment/segment.ts';
 import type { SegmentView } from '../segment/segment-view.ts';
 import { closedLogError, Segments } from '../segment/segments.ts';
@@ -96,6 +98,7 @@ export class PartitionLog implements ReplicaLog {
     if (recovered) {
       this.#parts = this.#createParts(recovered);
       used(this);
+      if (this.segments.damagedRanges.length > 0) host.damagedLogs.add(this);
     } else {
       if (!unusedParts.has(host)) unusedParts.set(host, this.#createParts());
       this.#parts = unusedParts.get(host)!;
@@ -375,6 +378,18 @@ export class PartitionLog implements ReplicaLog {
     this.#onRecordsRemoved = callback;
   }
 
+  /** How to verify the batches of this log, and where to report damage. */
+  get damageScan(): DamageScanOptions {
+    return {
+      describeWrongEpoch: (batch) => this.epochs.describeWrongEpoch(batch),
+      found: (range) => {
+        if (this.strict) throw new CorruptLogError(this.directory, range.fault);
+        this.#host.damagedLogs.add(this);
+        this.#host.logger.error({ partition: this.name }, `${describeOffsets(range)} are damaged, looking for a copy: ${range.fault}`);
+      },
+    };
+  }
+
   /** Marks the log as corrupt. All later operations fail with this error. */
   markCorrupt(error: CorruptLogError): void {
     this.#failure = this.failure ?? error;
@@ -395,7 +410,12 @@ export class PartitionLog implements ReplicaLog {
     const uploadedOffset = minOffset(this.#highWatermark, this.uploaded?.endOffset ?? this.#highWatermark);
     const needsSpace = monitor.isFull || monitor.state === 'low';
     const retention = retentionOf(config, this.tiering === 'on');
-    const expired = findExpiredSegments(segments, retention, { now, upTo: this.#findDeletableEnd(uploadedOffset, needsSpace) });
+    // Keep a range that may have a transaction marker. Without its repair, the transaction would stay open forever.
+    const undecided = needsSpace
+      ? undefined
+      : segments.damagedRanges.find(({ startOffset, undecidedFrom = startOffset }) => undecidedFrom < startOffset);
+    const upTo = minOffset(this.#findDeletableEnd(uploadedOffset, needsSpace), undecided?.startOffset ?? this.logEndOffset);
+    const expired = findExpiredSegments(segments, retention, { now, upTo });
     // The active segment can be deleted only after a roll, which needs some space.
     if (expired.length === segments.count) await ignoreFullDisk((async () => this.roll(now))());
     const deleted = expired.filter((segment) => segment !== segments.active);
@@ -510,6 +530,7 @@ export class PartitionLog implements ReplicaLog {
         readAhead: host.readAhead,
         clock: host.clock,
         decompression: host.decompression,
+        damageScan: this.strict ? undefined : this.damageScan,
         corrupted: (error) => this.markCorrupt(error),
       }),
       flusher: new LogFlusher(host.flusher, { name, topicId, partition, segments, syncedOffset, isStrict: this.strict }),
@@ -645,7 +666,7 @@ export class PartitionLog implements ReplicaLog {
       }
       epochs.truncateFromEnd(logEndOffset);
       tail.truncateTo(logEndOffset);
-      this.#host.health.runOrGoOffline(this.directory, () => reloadProducers(producers, segments, now));
+      this.#host.health.runOrGoOffline(this.directory, () => reloadProducers(producers, segments, now, this.damageScan));
       if (endOffset > logEndOffset) this.#fillGap(endOffset, leaderEpoch);
     } catch (error) {
       if (error instanceof CorruptLogError) this.markCorrupt(error);

@@ -5,7 +5,7 @@ import { type CrashMode, silentLogger } from '#platform';
 import { buildEndTransactionMarker } from '#protocol';
 import { decodeProducerSnapshot } from '../format/producer-snapshot.ts';
 import type { LogDirectory, PartitionLog } from '../index.ts';
-import { batchOf, contentOf, createLog, openDirectory, readBatches, startWorld, type World } from '../testing.ts';
+import { batchOf, contentOf, createLog, openDirectory, startWorld, type World } from '../testing.ts';
 
 const marker = '/data/.kafka_cleanshutdown';
 
@@ -156,8 +156,7 @@ describe('clean shutdown marker after an error (clean-marker-by-mistake, KAFKA-1
     appendRecord(directory.partition('orders', 0)!, 'a');
     await directory.close();
     const restarted = await openDirectory(world);
-    world.disk.flipBit('/data/orders-0/00000000000000000000.log', 65);
-    await expect((async () => readBatches(restarted.partition('orders', 0)!, 0n, 100, 1n))()).rejects.toThrow('corrupt');
+    expect(() => restarted.partition('orders', 0)!.assertLastEpochAtMost(-1)).toThrow('corrupt');
 
     await restarted.close();
 

@@ -1,28 +1,40 @@
+import { RecordBatch } from '#protocol';
 import { decodeProducerSnapshot } from '../format/producer-snapshot.ts';
+import { DamageScan, type DamageScanOptions } from '../segment/damage-scan.ts';
+import { findUndecidedOffset } from '../segment/damaged-ranges.ts';
 import type { Segments } from '../segment/segments.ts';
 import type { ProducerStates } from './producer-state.ts';
 import { restoreRecentBatches } from './recent-batches.ts';
 
 /** Rebuilds the producer states after a truncation, from the newest remaining producer snapshot and the batches after it. */
-export function reloadProducers(producers: ProducerStates, segments: Segments, now: number): void {
+export function reloadProducers(producers: ProducerStates, segments: Segments, now: number, scan: DamageScanOptions): void {
   const { list, logEndOffset } = segments;
   if (producers.count === 0) {
     producers.reset(logEndOffset, now);
     return;
   }
-  producers.reset(list[0]!.baseOffset, now);
-  for (const { offset, bytes } of segments.snapshotsNewestFirst()) {
+  loadSnapshot(producers, segments, now);
+  const from = producers.endOffset;
+  for (const segment of segments.view(from).segments) {
+    for (const part of new DamageScan(segment, scan).parts(segment.positionBefore(from))) {
+      if (part instanceof RecordBatch) {
+        if (part.baseOffset >= from) producers.apply(part, now);
+      } else if (part !== undefined && part.endOffset > from) {
+        part.undecidedFrom = findUndecidedOffset(part, producers.all);
+      }
+    }
+  }
+  producers.endOffset = logEndOffset;
+  restoreRecentBatches(producers, list);
+}
+
+/** Resets the states to the newest intact snapshot up to an offset, or to the start of the first segment. */
+export function loadSnapshot(producers: ProducerStates, segments: Segments, now: number, upTo?: bigint): void {
+  producers.reset(segments.list[0]!.baseOffset, now);
+  for (const { offset, bytes } of segments.snapshotsNewestFirst(upTo)) {
     const entries = decodeProducerSnapshot(bytes);
     if (!entries) continue;
     producers.reset(offset, now, entries);
     break;
   }
-  for (const segment of segments.view(producers.endOffset).segments) {
-    segment.scan(segment.positionBefore(producers.endOffset), (batch) => {
-      if (batch.baseOffset >= producers.endOffset) producers.apply(batch, now);
-      return true;
-    });
-  }
-  producers.endOffset = logEndOffset;
-  restoreRecentBatches(producers, list);
 }

@@ -213,6 +213,15 @@ export class ProducerStates {
     }
   }
 
+  /** Takes the states of a replay that has reached the same offset. */
+  replaceWith(other: ProducerStates): void {
+    this.reset(other.endOffset, 0);
+    for (const state of other.all) this.#add(state);
+    for (const [offset, producerId] of other.#ongoing) this.#ongoing.set(offset, producerId);
+    this.#completed = other.#completed;
+    this.knowsTransactionsFrom = other.knowsTransactionsFrom;
+  }
+
   /**
    * Adds earlier batches of each producer, so that retries of these batches are detected as duplicates. A producer snapshot contains only
    * the last batch of each producer.
@@ -298,7 +307,7 @@ function validateMarker(batch: RecordBatch, state: ProducerState, transactionVer
 }
 
 /** Decodes a transaction marker; undefined for other control records, and for a marker that compaction has removed. */
-function readMarker(batch: RecordBatch): { commit: boolean; coordinatorEpoch: number } | undefined {
+export function readMarker(batch: RecordBatch): { commit: boolean; coordinatorEpoch: number } | undefined {
   for (const { key, value } of batch.records()) {
     if (!key || key.length < 4 || !value || value.length < 6) return undefined;
     const type = key.readInt16BE(2);

@@ -17,7 +17,7 @@ export function restoreRecentBatches(producers: ProducerStates, segments: readon
   for (const segment of segments.slice(first)) {
     if (segment.size === 0) continue;
     const from = segment.offsetIndex.entryAt(segment.size - searchedTailBytes).position;
-    const scan = { from, to: segment.size, expectedOffset: segment.baseOffset, checkCrc: false, gaps: true };
+    const scan = { from, to: segment.size, expectedOffset: segment.baseOffset, checkCrc: true, gaps: true };
     scanBatches(segment.open(), scan, (batch) => {
       if (batch.producerId < 0n || batch.isControl) return undefined;
       const { producerEpoch, lastSequence, lastOffset, lastOffsetDelta: offsetDelta, maxTimestamp: timestamp } = batch;

@@ -83,7 +83,8 @@ test('a corrupt batch is found before it is sent from the page cache', async () 
   file.close();
   const log = (await openDirectory(world, { tailCacheBytes })).partition('orders', 0)!;
 
-  await expect(readFileRange(log, 0n, maxBytes, log.logEndOffset)).rejects.toThrow('is corrupt');
+  expect(await readFileRange(log, 0n, maxBytes, log.logEndOffset)).toBeUndefined();
+  expect(log.segments.damagedRanges).toHaveLength(1);
 });
 
 test('batches that were verified are verified again if the page cache had to read them from the disk again', async () => {
@@ -98,7 +99,8 @@ test('batches that were verified are verified again if the page cache had to rea
   const { length } = await readBatches(log, 0n, 30_000, log.logEndOffset);
 
   expect(length).toBeGreaterThan(0);
-  await expect(readFileRange(log, 0n, maxBytes, log.logEndOffset)).rejects.toThrow('is corrupt');
+  expect(await readFileRange(log, 0n, maxBytes, log.logEndOffset)).toBeUndefined();
+  expect(log.segments.damagedRanges).toHaveLength(1);
 });
 
 test.each([
@@ -134,7 +136,8 @@ test('after a check for evicted records, batches that another program has read f
   await directory.forgetEvictedRecords();
   world.disk.readFile(path);
 
-  await expect(readFileRange(log, 0n, maxBytes, log.logEndOffset)).rejects.toThrow('is corrupt');
+  expect(await readFileRange(log, 0n, maxBytes, log.logEndOffset)).toBeUndefined();
+  expect(log.segments.damagedRanges).toHaveLength(1);
 });
 
 test('a response fails if its batches were evicted from the page cache and then truncated', async () => {

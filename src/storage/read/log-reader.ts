@@ -4,6 +4,8 @@ import { baseOffsetAt, describeInvalidBatch, describeInvalidHeader, describeOver
 import type { EpochCache } from '../format/epoch-cache.ts';
 import { CorruptLogError } from '../format/errors.ts';
 import type { AbortedTransaction } from '../format/transaction-index.ts';
+import { DamageScan, type DamageScanOptions } from '../segment/damage-scan.ts';
+import { DamagedRangeError } from '../segment/damaged-ranges.ts';
 import { corruptSegmentError, Segment } from '../segment/segment.ts';
 import type { ReadableSegment, SegmentView } from '../segment/segment-view.ts';
 import type { Segments } from '../segment/segments.ts';
@@ -69,7 +71,9 @@ export interface LogReaderOptions {
   readonly readAhead: ReadAhead;
   readonly clock: Clock;
   readonly decompression: DecompressionAccount | undefined;
-  /** Called when a read for a client has found corruption. */
+  /** Undefined for the metadata log, which any damage makes unusable. */
+  readonly damageScan: DamageScanOptions | undefined;
+  /** Called when a read for a client has found corruption that is not limited to a range. */
   readonly corrupted: (error: CorruptLogError) => void;
 }
 
@@ -85,29 +89,36 @@ export class LogReader implements FileBatchesOwner {
   }
 
   /** See Log.read. */
-  read(request: ReadRequest): LogRead<Buffer | FileBatches> | Promise<LogRead<Buffer | FileBatches>> {
+  read(wanted: ReadRequest): LogRead<Buffer | FileBatches> | Promise<LogRead<Buffer | FileBatches>> {
     const { segments } = this.#options;
-    const { fetchOffset, maxBytes, minBytes = 1 } = request;
+    const { fetchOffset, maxBytes, minBytes = 1 } = wanted;
     segments.assertInRange(fetchOffset);
+    const request = wanted.listsAbortedTransactions && fetchOffset < wanted.upTo ? this.#limitToDecided(wanted) : wanted;
     const inMemory = new ReadProgress(request, segments.logEndOffset);
     if (this.#readFromTail(inMemory)) return this.#resultOf(request, inMemory.records, inMemory.isLimited);
     const range = this.#findFileBatches(request);
     if (range !== undefined && range.length >= Math.min(minBytes, maxBytes)) return this.#resultOf(request, range, true);
     return this.#readWithView(fetchOffset, async (view) => {
       const progress = new ReadProgress(request, segments.logEndOffset);
-      while (!this.#readFromTail(progress)) progress.add(await view.wait(() => this.#readFromFile(progress.next, request)), true);
+      try {
+        while (!this.#readFromTail(progress)) progress.add(await view.wait(() => this.#readFromFile(progress.next, request)), true);
+      } catch (error) {
+        if (!(error instanceof DamagedRangeError) || progress.next.fetchOffset === fetchOffset) throw error;
+        progress.add(noBytes, true);
+      }
       return this.#resultOf(request, progress.records, progress.isLimited);
     });
   }
 
   /** Finds the first record whose timestamp is at least `timestamp`; undefined if there is none. */
   offsetForTimestamp(timestamp: bigint): Promise<TimestampedOffset | undefined> {
-    return this.#readWithView(undefined, (view) => this.#findRecord(view, timestamp));
+    return this.#readWithView(undefined, async (view) => this.#confirm(await this.#findRecord(view, timestamp)));
   }
 
   /** Finds the first record that has the maximum timestamp of the log; undefined if no record has a timestamp. */
   offsetOfMaxTimestamp(): Promise<TimestampedOffset | undefined> {
     return this.#readWithView(undefined, async (view) => {
+      this.#confirm(undefined);
       const timestamp = view.segments.reduce((max, { maxTimestamp }) => (maxTimestamp > max ? maxTimestamp : max), -1n);
       return timestamp < 0n ? undefined : this.#findRecord(view, timestamp);
     });
@@ -116,7 +127,7 @@ export class LogReader implements FileBatchesOwner {
   /**
    * Reads and verifies a segment from the batch that contains `offset` to its end. The caller may keep the batches.
    * @returns the batches of each read, and the file position of the first one
-   * @throws StaleViewError; CorruptLogError, which does not mark the log as corrupt; KafkaError if too many files are open
+   * @throws StaleViewError; DamagedRangeError; CorruptLogError, which does not mark the log as corrupt; KafkaError if too many files are open
    */
   async *walk(view: SegmentView, segment: ReadableSegment, offset: bigint, bufferBytes: number): AsyncGenerator<SegmentRead> {
     for (let fetchOffset = offset; ; ) {
@@ -142,10 +153,32 @@ export class LogReader implements FileBatchesOwner {
       const maxBytes = (segment.offsetIndex.entryAt(end - 1).nextPosition ?? segment.size) - first.position;
       const fetchOffset = segment.baseOffset + BigInt(first.lastOffset);
       const read = await this.#readSegment(view, segment, { fetchOffset, maxBytes, upTo: maxOffset, atLeastOne: true });
+      const damaged = segment.damage.nextFrom(first.position);
+      if (damaged !== undefined && damaged.from < end) throw new DamagedRangeError(damaged);
       if (read === undefined || read.position + read.bytes.length < end)
         throw new Error(`${segment.location} is incomplete at byte ${position}`);
       return read.bytes.subarray(position - read.position, end - read.position);
     });
+  }
+
+  /** Ends a read_committed read before transactions whose markers may be damaged. @throws DamagedRangeError if it starts among them */
+  #limitToDecided(request: ReadRequest): ReadRequest {
+    let { upTo } = request;
+    for (const range of this.#options.segments.damagedRanges) {
+      const { undecidedFrom = upTo, endOffset } = range;
+      if (undecidedFrom >= upTo || endOffset <= request.fetchOffset) continue;
+      if (undecidedFrom <= request.fetchOffset) throw new DamagedRangeError(range);
+      upTo = undecidedFrom;
+    }
+    return upTo === request.upTo ? request : { ...request, upTo };
+  }
+
+  /** @throws DamagedRangeError if an earlier record may be in a range that the time index lacks */
+  #confirm(found: TimestampedOffset | undefined): TimestampedOffset | undefined {
+    const { damagedRanges, logStartOffset } = this.#options.segments;
+    const range = damagedRanges.find(({ undecidedFrom, endOffset }) => undecidedFrom !== undefined && endOffset > logStartOffset);
+    if (range !== undefined && range.startOffset < (found?.offset ?? maxOffset)) throw new DamagedRangeError(range);
+    return found;
   }
 
   async #readWithView<Result>(offset: bigint | undefined, read: (view: SegmentView) => Promise<Result>): Promise<Result> {
@@ -225,16 +258,38 @@ export class LogReader implements FileBatchesOwner {
     return undefined;
   }
 
-  /** @returns undefined if the segment has no batch that ends at or after the fetch offset */
+  /** Like {@link #readIntact}. After a fault, finds the extent of the damage, and reads again. */
   async #readSegment(view: SegmentView, segment: ReadableSegment, wanted: FileRead): Promise<SegmentRead | undefined> {
+    const { damageScan, clock } = this.#options;
+    for (let searched: unknown; ; ) {
+      try {
+        return await this.#readIntact(view, segment, wanted);
+      } catch (error) {
+        if (!(error instanceof CorruptLogError && segment instanceof Segment && damageScan) || searched === segment.damage.all) throw error;
+        view.assertCurrent();
+        searched = segment.damage.all;
+        const { position, nextPosition = segment.size } = segment.offsetIndex.lookup(segment.relative(wanted.fetchOffset));
+        const until = nextPosition + 2 * Math.max(wanted.maxBytes, minSkippedBytes);
+        await clock.scheduler.run(view.guard(new DamageScan(segment, damageScan).search(position, until)));
+      }
+    }
+  }
+
+  /**
+   * Reads batches between the known damaged ranges.
+   * @returns undefined if the segment has no batch that ends at or after the fetch offset
+   */
+  async #readIntact(view: SegmentView, segment: ReadableSegment, wanted: FileRead): Promise<SegmentRead | undefined> {
     const { fetchOffset, atLeastOne } = wanted;
     const maxBytes = Math.max(Math.floor(wanted.maxBytes), 0);
     const entry = await view.wait(() => segment.findOffset(fetchOffset));
-    const { size } = segment;
+    const { before, after } = segment.damage.around(fetchOffset);
+    const size = after?.from ?? segment.size;
     // Also read the next header, which confirms the offsets of the last batch.
     const wantedBytes = maxBytes + recordBatchHeaderSize;
-    let { position } = entry;
-    let expectedOffset = segment.baseOffset;
+    let position = Math.max(entry.position, before?.to ?? 0);
+    let expectedOffset = before?.endOffset ?? segment.baseOffset;
+    let skippedFrom = position;
     while (position < size) {
       const skippedBytes = Math.min(Math.max((entry.nextPosition ?? size) - position, 0), Math.max(maxBytes, minSkippedBytes));
       let bytes = await readExactly(view, segment, position, Math.min(skippedBytes + wantedBytes, size - position));
@@ -248,16 +303,20 @@ export class LogReader implements FileBatchesOwner {
         if (fault) throw corruptSegmentError(segment, fetchOffset, position, fault);
         const { sizeInBytes, lastOffset } = batch;
         if (lastOffset >= fetchOffset) {
+          if (batch.baseOffset > fetchOffset && skippedFrom < position) await verifySkipped(view, segment, skippedFrom, position);
           if (sizeInBytes > maxBytes && !atLeastOne) return { bytes: noBytes, position };
           const neededBytes = Math.min(Math.max(sizeInBytes + recordBatchHeaderSize, wantedBytes), size - position);
           if (bytes.length < neededBytes) bytes = await readExactly(view, segment, position, neededBytes);
           return { bytes: this.#verify(view, segment, { bytes, position }, expectedOffset, wanted), position };
         }
         expectedOffset = lastOffset + 1n;
+        skippedFrom = position;
         position += sizeInBytes;
         bytes = bytes.subarray(sizeInBytes);
       }
     }
+    if (skippedFrom < position) await verifySkipped(view, segment, skippedFrom, position);
+    if (after !== undefined) throw new DamagedRangeError(after);
     return undefined;
   }
 
@@ -271,7 +330,8 @@ export class LogReader implements FileBatchesOwner {
       const batch = new RecordBatch(bytes, end);
       const next = end + batch.sizeInBytes;
       if (end > 0 && (next > wanted.maxBytes || next > bytes.length)) break;
-      let fault = describeInvalidBatch(batch, expectedOffset, { gaps: true, checkCrc: true }) ?? this.#describeWrongEpoch(batch);
+      let fault =
+        describeInvalidBatch(batch, expectedOffset, { gaps: true, checkCrc: true }) ?? this.#options.epochs.describeWrongEpoch(batch);
       if (fault === undefined && batch.baseOffset > expectedOffset) {
         const hasNextHeader = bytes.length - next >= recordBatchHeaderSize;
         // Leave the batch to the next read, which includes the header after it.
@@ -285,12 +345,6 @@ export class LogReader implements FileBatchesOwner {
     }
     if (segment instanceof Segment) segment.verifiedParts.add(position, position + end);
     return bytes.subarray(0, end);
-  }
-
-  #describeWrongEpoch({ baseOffset, partitionLeaderEpoch }: RecordBatch): string | undefined {
-    const epoch = this.#options.epochs.epochOf(baseOffset);
-    if (epoch === undefined || partitionLeaderEpoch < 0 || partitionLeaderEpoch === epoch) return undefined;
-    return `a batch with leader epoch ${partitionLeaderEpoch}, expected ${epoch}`;
   }
 }
 
@@ -362,6 +416,13 @@ class ReadProgress {
     this.isComplete = this.#nextOffset >= this.#upTo;
     this.isLimited = hasEnough;
   }
+}
+
+/** Checks the batch before an offset gap, because a wrong length or offset delta looks like a gap too. */
+async function verifySkipped(view: SegmentView, segment: ReadableSegment, from: number, to: number): Promise<void> {
+  const batch = new RecordBatch(await readExactly(view, segment, from, to - from));
+  const fault = describeInvalidBatch(batch, segment.baseOffset, { gaps: true, checkCrc: true });
+  if (fault) throw corruptSegmentError(segment, batch.baseOffset, from, fault);
 }
 
 /** A file that cannot be read counts as corrupt, unless the cause is temporary. */

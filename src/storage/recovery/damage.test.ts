@@ -2,11 +2,12 @@ import { describe, expect, test } from 'vitest';
 import { silentLogger } from '#platform';
 import { batchesIn } from '#protocol';
 import { maxWriteDelayMs } from '../disk/background-writes.ts';
-import { CorruptLogError, NoSpaceError } from '../index.ts';
+import { type LogDirectory, NoSpaceError } from '../index.ts';
 import { produce, producer } from '../journal/testing.ts';
 import { batchOf, contentOf, createLog, openDirectory, readBatches, segmentOffsetsOf, startWorld, type World } from '../testing.ts';
 
 const file = '/data/orders-0/00000000000000000000.log';
+const damageOf = (directory: LogDirectory) => directory.partition('orders', 0)!.segments.damagedRanges;
 
 /** A log of eight batches with one flushed record each. The data directory has no clean shutdown marker, because the broker was killed. */
 async function logOfKilledProcess({ batches = 8, checkpoint = false, segmentBytes = 1_000_000 } = {}): Promise<World> {
@@ -31,7 +32,7 @@ function filePositionOfBatch(world: World, n: number): number {
   return [...batchesIn(world.disk.readFile(file))].slice(0, n).reduce((bytes, batch) => bytes + batch.sizeInBytes, 0);
 }
 
-describe('recovery reports a partition with a corrupt log as failed, but only removes an incomplete last write after a crash (S3, S4)', () => {
+describe('recovery reports damage, and removes only an incomplete last write after a crash (S3, S4)', () => {
   test.each([
     { bit: 'the base offset', at: 6 },
     { bit: 'the length', at: 10 },
@@ -39,7 +40,7 @@ describe('recovery reports a partition with a corrupt log as failed, but only re
     { bit: 'the magic', at: 16 },
     { bit: 'the checksum', at: 18 },
     { bit: 'a record', at: 90 },
-  ])('recovery reports a partition as failed if a bit in $bit of a batch has flipped and valid batches follow, and changes no files', async ({
+  ])('recovery reports a damaged range if a bit in $bit of a batch has flipped and valid batches follow, and changes no files', async ({
     at,
   }) => {
     const world = await logOfKilledProcess();
@@ -48,25 +49,20 @@ describe('recovery reports a partition with a corrupt log as failed, but only re
 
     const directory = await openDirectory(world);
 
-    expect(directory.partition('orders', 0)).toBeUndefined();
-    const [failed] = directory.failedPartitions();
-    expect(failed?.failure).toBeInstanceOf(CorruptLogError);
-    // If the leader epoch of a batch is too high, recovery detects this only at the next batch, whose epoch is lower.
-    expect(failed?.failure.message).toMatch(/00000000000000000000.log is corrupt at offset [34]/);
+    const expected = [{ startOffset: 3n, endOffset: 4n, fault: expect.stringContaining(`${file} is corrupt at offset 3`) }];
+    expect(damageOf(directory)).toMatchObject(expected);
     expect(world.disk.readFile(file)).toEqual(before);
     await directory.close();
-    const restarted = await openDirectory(world);
-    expect(restarted.lastCleanShutdown).toBeUndefined();
-    expect(restarted.failedPartitions()).toHaveLength(1);
+    expect(damageOf(await openDirectory(world))).toMatchObject(expected);
   });
 
-  test('recovery reports a partition as failed if its last batch is corrupt and below the recovery point', async () => {
+  test('recovery reports a damaged range if the last batch is corrupt and below the recovery point', async () => {
     const world = await logOfKilledProcess({ checkpoint: true });
     world.disk.flipBit(file, filePositionOfBatch(world, 7) + 90);
 
     const directory = await openDirectory(world);
 
-    expect(directory.failedPartitions()[0]?.failure.message).toContain('below the recovery point 8');
+    expect(damageOf(directory)).toMatchObject([{ startOffset: 7n, endOffset: 8n }]);
   });
 
   test('recovery detects a corrupt last batch of the metadata log, even before the first periodic checkpoint', async () => {
@@ -115,8 +111,7 @@ describe('recovery reports a partition with a corrupt log as failed, but only re
     expect(await readBatches(log, 0n, 300, 8n)).toHaveLength(filePositionOfBatch(world, 2));
     await expect(readBatches(log, 3n, 1000, 8n)).rejects.toThrow(`${file} is corrupt at offset 3`);
 
-    expect(log.failure).toBeInstanceOf(CorruptLogError);
-    expect(() => log.append(batchOf(['x']), { leaderEpoch: 0, origin: 'client' })).toThrow('corrupt');
+    expect(log.append(batchOf(['x']), { leaderEpoch: 0, origin: 'client' }).firstOffset).toBe(8n);
   });
 
   test('a read fails if it finds a valid batch at the wrong file position (S13)', async () => {
@@ -126,7 +121,7 @@ describe('recovery reports a partition with a corrupt log as failed, but only re
 
     const directory = await openDirectory(world);
 
-    expect(directory.failedPartitions()[0]?.failure.message).toContain('base offset 1, expected 4');
+    expect(damageOf(directory)[0]?.fault).toContain('base offset 1, expected 4');
   });
 
   test.each([
@@ -440,14 +435,19 @@ describe('failed disk operations', () => {
     }
   });
 
-  test('a partition is marked as failed if reading one of its files fails, and the error contains the path of the file', async () => {
+  test('offsets that the disk cannot read are damaged until it can, but fail their partition at startup', async () => {
     const world = await logOfKilledProcess();
     const directory = await openDirectory(world);
-    world.disk.failNext('read', 'EIO', { path: '.log' });
+    const log = directory.partition('orders', 0)!;
+    world.disk.failNext('read', 'EIO', { path: '.log', times: 100 });
 
-    await expect((async () => readBatches(directory.partition('orders', 0)!, 0n, 100, 8n))()).rejects.toThrow(`${file} cannot be read`);
+    await expect(readBatches(log, 0n, 100, 8n)).rejects.toThrow(
+      `offsets 0 to 7 are damaged: ${file} is corrupt at offset 0: bytes that cannot be read`,
+    );
 
-    expect(directory.partition('orders', 0)!.failure?.message).toContain('cannot be read');
+    world.disk.clearFailures();
+    directory.damagedLogs.checkAgain(log);
+    expect(await contentOf(log)).toHaveLength(8);
     world.disk = world.disk.restart();
     world.disk.failNext('read', 'EIO', { path: '.log' });
     expect((await openDirectory(world)).failedPartitions()[0]?.failure.message).toContain(`${file} cannot be read`);

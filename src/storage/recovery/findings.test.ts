@@ -71,6 +71,8 @@ interface Case {
   readonly change: (stopped: Stopped) => unknown;
   /** The offsets of the records after the start; undefined if there is no usable log. */
   readonly offsets: readonly number[] | undefined;
+  /** Set if the log is usable, but cannot be read to its end. */
+  readonly readError?: string;
   /** The bytes that are set aside, by the start of their file name. */
   readonly setAside?: Readonly<Record<string, Buffer | number>>;
   /** Files that no longer exist. */
@@ -207,7 +209,13 @@ const cases: Record<FindingKind, Case> = {
       log.assertStartsAtMost(2n);
     },
   },
-  corruptLog: { after: 'kill', change: (s) => s.disk.flipBit(s.path(4), 65), offsets: undefined },
+  damagedRange: {
+    after: 'kill',
+    change: (s) => s.disk.flipBit(s.path(4), 65),
+    offsets: undefined,
+    readError: 'offsets 4 to 4 are damaged',
+  },
+  corruptLog: { after: 'kill', change: (s) => s.write(4, Buffer.alloc(2 * batchBytes, 'x')), offsets: undefined },
   incompleteMetadataLog: { after: 'kill', topic: '__cluster_metadata', change: (s) => s.remove(/02\.log/), offsets: undefined },
   unknownTopicId: { after: 'kill', change: (s) => s.remove(/partition.metadata/), offsets: undefined },
   foreignDirectory: { after: 'kill', change: (s) => writeFile(s.world, '/data/backup-1/old.log', batchAt(0)), offsets: all },
@@ -259,7 +267,8 @@ test.each(Object.entries(cases) as [FindingKind, Case][])('%s is reported, and h
   expect(reported).toContain(kind);
   if (!expected.needsStart) expect(verified.findings.map((finding) => finding.kind)).toContain(kind);
   const log = directory.partition(stopped.topic, 0);
-  expect(log && (await contentOf(log))).toEqual(expected.offsets?.map((offset) => `${offset}:${offset}`));
+  if (expected.readError) await expect(contentOf(log!)).rejects.toThrow(expected.readError);
+  else expect(log && (await contentOf(log))).toEqual(expected.offsets?.map((offset) => `${offset}:${offset}`));
   expect(directory.failedPartitions()).toHaveLength(action === 'fail' ? 1 : 0);
   expect(reportsLoss(directory)).toBe(mayLoseRecords);
   const after = snapshot();

@@ -155,6 +155,12 @@ const rows = {
     besides: 'copy the log from the leader, if its log starts earlier',
     mayLoseRecords: true,
   },
+  damagedRange: {
+    found: 'other invalid bytes, whose offsets and leader epochs are known',
+    means: 'only these offsets are damaged',
+    action: 'keep',
+    besides: 'repair them from a replica or the bucket',
+  },
   corruptLog: {
     found: 'any other invalid bytes, or no segment despite a recovery point above the log start offset',
     means: 'the log is corrupt',

@@ -1,5 +1,6 @@
 import type { Disk, DiskError } from '#platform';
-import { scanBatches } from '../format/batch-scan.ts';
+import type { RecordBatch } from '#protocol';
+import { describeInvalidBatch, scanBatches } from '../format/batch-scan.ts';
 import {
   cleanedSuffix,
   deletedSuffix,
@@ -11,6 +12,7 @@ import {
   temporarySuffix,
   truncatedSuffix,
 } from '../format/file-names.ts';
+import { isPlaceholder } from '../segment/damaged-ranges.ts';
 import type { Finding } from './findings.ts';
 import type { Ending } from './last-run.ts';
 
@@ -73,7 +75,8 @@ function inspectSwap({ disk, directory, names }: PartitionFiles, baseOffset: big
   const path = `${directory}/${segmentFileName(baseOffset, '.log')}`;
   const file = disk.open(path + swapSuffix, 'read');
   try {
-    const scan = { from: 0, to: file.size, expectedOffset: baseOffset, checkCrc: true, gaps: true };
+    const check = (batch: RecordBatch) => describeInvalidBatch(batch, baseOffset, { gaps: true, checkCrc: !isPlaceholder(batch) });
+    const scan = { from: 0, to: file.size, expectedOffset: baseOffset, checkCrc: false, gaps: true, check };
     const { nextOffset, fault, position } = scanBatches(file, scan, () => undefined);
     if (fault) return { kind: 'corruptLog', path: file.path, detail: `${file.path} is corrupt: ${fault} at byte ${position}` };
     const segments = offsetsOfFiles(names, '.log');

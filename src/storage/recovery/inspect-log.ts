@@ -1,5 +1,5 @@
-import type { DiskFile } from '#platform';
-import { type RecordBatch, recordBatchHeaderSize } from '#protocol';
+import { type DiskFile, finishSteps } from '#platform';
+import { RecordBatch, recordBatchHeaderSize } from '#protocol';
 import {
   baseOffsetAt,
   batchSizeAt,
@@ -8,6 +8,7 @@ import {
   type ScanOptions,
   type ScanResult,
   scanBatches,
+  withOwnLength,
 } from '../format/batch-scan.ts';
 import { type EpochEntry, epochCheckpointFile, type PartitionOffset, readEpochCheckpoint } from '../format/checkpoint-files.ts';
 import { EpochCache } from '../format/epoch-cache.ts';
@@ -16,6 +17,8 @@ import { isCompacted } from '../format/log-config.ts';
 import { isUnflushedPartition } from '../format/partition-metadata.ts';
 import { decodeProducerSnapshot, encodeProducerSnapshot, readSnapshotStamp } from '../format/producer-snapshot.ts';
 import { ProducerStates } from '../producers/producer-state.ts';
+import { DamageScan } from '../segment/damage-scan.ts';
+import { type DamagedRange, describeOffsets, findUndecidedOffset } from '../segment/damaged-ranges.ts';
 import { maxRelativeOffset, Segment, type SegmentOptions } from '../segment/segment.ts';
 import { type Finding, type FindingKind, findingRows } from './findings.ts';
 import { confirmsEpochs, confirmsLogStart, confirmsSnapshot } from './hints.ts';
@@ -235,9 +238,13 @@ class Inspection {
       this.#newSnapshot = next === undefined ? encodeProducerSnapshot(this.#producers.snapshot()) : undefined;
       const file = segment.open();
       try {
-        const result = this.#scan(segment, file, next, index === 0 && logStartOffset < end ? logStartOffset : end);
-        end = result.nextOffset;
-        if (result.position < size) this.#classifyRest(index, file, result);
+        segment.reset();
+        if (index === 0 && logStartOffset < end) end = logStartOffset;
+        for (let skipped = 0; skipped === segment.damage.all.length; skipped++) {
+          const result = this.#scan(index, file, end);
+          if (result.position < size) this.#classifyRest(index, file, result);
+          end = segment.endOffset;
+        }
       } finally {
         segment.release();
       }
@@ -248,33 +255,38 @@ class Inspection {
   }
 
   /**
-   * Checks the batches of a segment, and adds them to its indexes, the leader epochs and the producer states.
+   * Checks the next batches of a segment, and adds them to its indexes, the leader epochs and the producer states.
    * @param previousEnd offset after the previous batch
    */
-  #scan(segment: Segment, file: DiskFile, next: bigint | undefined, previousEnd: bigint): ScanResult {
+  #scan(index: number, file: DiskFile, previousEnd: bigint): ScanResult {
     const { isStrict, recoveryPoint = 0n, now } = this.#evidence;
-    const { baseOffset: expectedOffset, size: to } = segment;
+    const segment = this.#segments[index]!;
+    const next = this.#segments[index + 1]?.baseOffset;
+    const to = file.size;
     // The CRC does not cover the base offset, so what follows a batch after a gap must confirm it.
     const checkGap: ScanOptions['checkGap'] = (batch, { startOffset, position }) => {
       const end = position + batch.sizeInBytes;
       const nextBatch = end < to ? baseOffsetAt(file.readNow(end, Math.min(recordBatchHeaderSize, to - end)), 0) : undefined;
       const overlap = describeOverlap(batch, startOffset, nextBatch ?? next);
       if (overlap !== undefined) return overlap;
+      const endsElsewhere = next === undefined && end === to && batch.recordCount > batch.lastOffsetDelta && !this.#wasCompacted;
+      if (endsElsewhere && this.#isLastFlushedBatch(file, position, startOffset))
+        return `a batch with base offset ${batch.baseOffset}, expected ${startOffset}`;
       if ((nextBatch ?? next ?? recoveryPoint) > batch.lastOffset) this.#isSparse = true;
       else this.#gaps.push({ from: startOffset, to: batch.baseOffset, previous: segment });
       return undefined;
     };
     const options = {
-      from: 0,
+      from: segment.size,
       to,
-      expectedOffset,
+      expectedOffset: segment.endOffset,
       checkCrc: true,
       gaps: !isStrict,
-      lastOffset: expectedOffset + maxRelativeOffset,
+      lastOffset: segment.baseOffset + maxRelativeOffset,
       checkGap,
+      check: (batch: RecordBatch, position: number) => this.#describeRaisedEpoch(batch, index, position),
     };
     let end = previousEnd;
-    segment.reset();
     return scanBatches(file, options, (batch: RecordBatch) => {
       if (next !== undefined && batch.lastOffset >= next) return false;
       segment.addToIndexes(batch);
@@ -315,7 +327,10 @@ class Inspection {
     const { path } = file;
     const tail = { path, from: position, to: file.size };
     const later = this.#segments.slice(index + 1);
-    const corrupt = (reason: string) => this.#add('corruptLog', path, `${path} is corrupt at offset ${nextOffset}: ${reason}`);
+    const corrupt = (reason: string) => {
+      if (fault === undefined || !this.#skipDamage(index, file, fault))
+        this.#add('corruptLog', path, `${path} is corrupt at offset ${nextOffset}: ${reason}`);
+    };
     if (fault === undefined) {
       const overlap = `its batches continue beyond offset ${later[0]!.baseOffset}, where the next segment starts`;
       if (ending === 'clean' || nextOffset !== later[0]!.baseOffset) corrupt(overlap);
@@ -333,7 +348,7 @@ class Inspection {
       // A crash cuts off a batch or leaves zeros. Other damage may have hit a batch that was acknowledged after the last checkpoint.
       const isTorn = isCutOff || hasZeroedSectors(file.readNow(position, Math.min(tail.to - position, maxTornBytes)), position);
       if (!isFlushed) endWith(isTorn || this.#evidence.isStrict || isInJournal(nextOffset) ? 'tornWrite' : 'damagedEnd');
-      else if (isCutOff || isZeroHeader(file, position)) endWith('shortenedLog');
+      else if ((isCutOff && !this.#isLastFlushedBatch(file, position, nextOffset)) || isZeroHeader(file, position)) endWith('shortenedLog');
       else corrupt(`${at}, ${flushed}`);
     } else if (!isCutOff && !hasZeroedSectors(file.readNow(position, (nextValid ?? tail.to) - position), position)) {
       corrupt(`${at}, ${isFlushed ? flushed : 'followed by valid batches'}`);
@@ -344,20 +359,113 @@ class Inspection {
     }
   }
 
+  /** Continues a segment after invalid bytes that are no torn write. @returns false if their offsets or leader epochs are unknown */
+  #skipDamage(index: number, file: DiskFile, fault: string): boolean {
+    const { isStrict, ending, recoveryPoint } = this.#evidence;
+    if (isStrict || (ending !== 'clean' && recoveryPoint === undefined)) return false;
+    const segment = this.#segments[index]!;
+    const next = this.#segments[index + 1]?.baseOffset;
+    const { latestEpoch = -1 } = this.#epochs;
+    const describeWrongEpoch = (batch: RecordBatch) => (batch.partitionLeaderEpoch < latestEpoch ? 'an earlier leader epoch' : undefined);
+    const start = { position: segment.size, offset: segment.endOffset };
+    const measure = (offset: bigint) =>
+      finishSteps(new DamageScan(segment, { describeWrongEpoch }).measure(start, { position: file.size, offset }, fault));
+    let range = measure(next ?? segment.baseOffset + maxRelativeOffset);
+    if (range?.to === file.size && next === undefined) {
+      range = this.#isLastFlushedBatch(file, start.position, start.offset) ? measure(recoveryPoint!) : undefined;
+      segment.closed = true;
+    }
+    const epochs = range && this.#findEpochsOf(range, index);
+    if (range === undefined || epochs === undefined || !segment.canIndex(range.endOffset - 1n)) return false;
+    for (const { epoch, startOffset } of epochs) this.#epochs.assign(epoch, startOffset);
+    segment.addDamage({ ...range, undecidedFrom: findUndecidedOffset(range, this.#producers.all) }, this.#epochs.latestEpoch ?? -1);
+    this.#add('damagedRange', file.path, `${range.fault}, so ${describeOffsets(range)} cannot be read`);
+    return true;
+  }
+
+  /** Whether the rest of a file is one whole batch that ends at the recovery point. Any one field of its header may be wrong. */
+  #isLastFlushedBatch(file: DiskFile, position: number, startOffset: bigint): boolean {
+    const size = file.size - position;
+    if (size < recordBatchHeaderSize || size > maxTornBytes) return false;
+    const bytes = file.readNow(position, size);
+    const { sizeInBytes, lastOffsetDelta, recordCount } = new RecordBatch(bytes);
+    const isWhole = sizeInBytes === size || withOwnLength(bytes).isValidCrc();
+    return isWhole && [lastOffsetDelta + 1, recordCount].some((count) => startOffset + BigInt(count) === this.#evidence.recoveryPoint);
+  }
+
+  /** The leader epochs of a damaged range, if two sources agree: the batches around it, the checkpoint, or its own header. */
+  #findEpochsOf({ startOffset, endOffset, from, to, head }: DamagedRange, index: number): readonly EpochEntry[] | undefined {
+    const { latestEpoch: before = 0 } = this.#epochs;
+    const after = this.#epochAt(index, to);
+    const own = head ? new RecordBatch(head).partitionLeaderEpoch : this.#epochAt(index, from);
+    if (after === before) return [{ epoch: before, startOffset }];
+    const saved = new EpochCache(this.#savedEpochs);
+    saved.truncateFromStart(startOffset);
+    const last = saved.epochOf(endOffset) ?? -1;
+    const isConfirmed = after === undefined ? own !== undefined && (own <= last || hasFlippedHighBit(own, last)) : after === last;
+    if ((saved.entries[0]?.epoch ?? -1) >= before && isConfirmed) return saved.entries.filter((entry) => entry.startOffset < endOffset);
+    return own !== undefined && own >= before && (own === after || (head && own === before)) ? [{ epoch: own, startOffset }] : undefined;
+  }
+
+  /** Detects a leader epoch that is too high, before it is assigned: the next batch returns to a lower one. */
+  #describeRaisedEpoch(
+    { baseOffset, sizeInBytes, partitionLeaderEpoch: epoch }: RecordBatch,
+    index: number,
+    position: number,
+  ): string | undefined {
+    const { latestEpoch = -1 } = this.#epochs;
+    if (epoch <= latestEpoch || this.#evidence.isStrict) return undefined;
+    const saved = this.#savedEpochs.findLast(({ startOffset }) => startOffset <= baseOffset)?.epoch;
+    if (saved === epoch) return undefined;
+    const next = this.#epochAt(index, position + sizeInBytes, { checkCrc: true });
+    if (next === undefined) {
+      // The leader epochs are saved before the recovery point.
+      const isFlipped = baseOffset < (this.#evidence.recoveryPoint ?? 0n) && saved !== undefined && hasFlippedHighBit(epoch, saved);
+      return isFlipped ? `a batch with leader epoch ${epoch}, expected ${saved}` : undefined;
+    }
+    return next < epoch && next >= latestEpoch ? `a batch with leader epoch ${epoch} before the lower leader epoch ${next}` : undefined;
+  }
+
+  /** The leader epoch of the batch at a file position, or of the next segment at the end of the file; undefined without a valid batch. */
+  #epochAt(index: number, from: number, { checkCrc = false } = {}): number | undefined {
+    const segment = this.#segments[index];
+    if (segment === undefined) return undefined;
+    const file = segment.open();
+    try {
+      if (from >= file.size) return this.#epochAt(index + 1, 0, { checkCrc });
+      let epoch: number | undefined;
+      scanBatches(
+        file,
+        { from, to: file.size, expectedOffset: segment.baseOffset, checkCrc, gaps: true, readBytes: sectorBytes },
+        (batch) => {
+          epoch = batch.partitionLeaderEpoch;
+          return false;
+        },
+      );
+      return epoch;
+    } finally {
+      segment.release();
+    }
+  }
+
   /** Indexes are written by a flush. So those of the later segments show that the recovery point may be stale. */
   #kindOfLostWrite(later: readonly Segment[]): FindingKind {
     return !this.#evidence.isStrict && later.some((each) => each.size > 0 && this.#indexed.has(each)) ? 'shortenedLog' : 'lostWrite';
   }
 
+  get #wasCompacted(): boolean {
+    const { config, hasCleanedOffset, isStrict } = this.#evidence;
+    return !isStrict && (this.#isSparse || hasCleanedOffset || isCompacted(config));
+  }
+
   /** Decides which gaps compaction explains. This needs all batches, because any of them can show that the log was compacted. */
   #classifyGaps(): void {
-    const { directory, config, hasCleanedOffset, isStrict } = this.#evidence;
-    const wasCompacted = !isStrict && (this.#isSparse || hasCleanedOffset || isCompacted(config));
+    const { directory } = this.#evidence;
     for (const { from, to, previous, segment } of this.#gaps) {
       const path = (segment ?? previous).location;
       const detail = `offsets ${from} to ${to - 1n} are missing before ${segment ? path : `the last batch of ${path}`}`;
       // The log cleaner of this program leaves no gap after a segment.
-      if (!wasCompacted || (segment && previous.size > 0 && this.#indexed.has(previous))) {
+      if (!this.#wasCompacted || (segment && previous.size > 0 && this.#indexed.has(previous))) {
         this.#add('missingOffsets', path, detail);
       } else if (segment) {
         // Without the gap between the files, a crash can never make it look like a lost write. Only its name holds the offset of an empty last segment.
@@ -430,6 +538,12 @@ class Inspection {
   #has(kind: FindingKind): boolean {
     return this.#findings.some((finding) => finding.kind === kind);
   }
+}
+
+/** A stale checkpoint could explain a small difference between two leader epochs. */
+function hasFlippedHighBit(epoch: number, savedEpoch: number): boolean {
+  const bits = epoch ^ savedEpoch;
+  return bits >= 256 && (bits & (bits - 1)) === 0;
 }
 
 function isZeroHeader(file: DiskFile, position: number): boolean {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { batchesIn, RecordBatch } from '#protocol';
 import { segmentFileName } from '../format/file-names.ts';
-import { CorruptLogError, type PartitionLog } from '../index.ts';
+import type { PartitionLog } from '../index.ts';
 import { batchOf, contentOf, createLog, openDirectory, readBatches, startWorld, type World } from '../testing.ts';
 
 const checkpointFiles = ['recovery-point', 'log-start', 'replication', 'cleaner'].map((name) => `/data/${name}-offset-checkpoint`);
@@ -247,7 +247,10 @@ describe('a base offset that is too high in a compacted log', () => {
 
     raiseBaseOffset(world, index);
 
-    await expect(readBatches(log, fetchOffset, batches * batchAt(0n).length, log.logEndOffset)).rejects.toBeInstanceOf(CorruptLogError);
+    const read = readBatches(log, fetchOffset, batches * batchAt(0n).length, log.logEndOffset);
+    if (batches === 1) await expect(read).rejects.toThrow('are damaged');
+    else expect([...batchesIn(await read)]).toHaveLength(batches - 1);
+    expect(log.segments.damagedRanges).toHaveLength(1);
   });
 
   test('does not make recovery truncate the valid batches after it', async () => {
@@ -255,7 +258,7 @@ describe('a base offset that is too high in a compacted log', () => {
 
     raiseBaseOffset(world, 1);
 
-    expect((await openDirectory(world)).failedPartitions()).toHaveLength(1);
+    expect((await openDirectory(world)).partition('orders', 0)!.segments.damagedRanges).toMatchObject([{ startOffset: 1n, endOffset: 4n }]);
     expect([...batchesIn(world.disk.readFile(segmentPath(0n)))]).toHaveLength(4);
   });
 });

@@ -21,7 +21,8 @@ export async function rewriteRecords(segment: Segment, from: bigint, { disk, cop
   if (copy && (await replaceWithCopy(segment, start, disk))) return;
   const file = segment.open();
   try {
-    rewriteBatches(segment, { start, from }, (bytes, position) => overwrite(file, bytes, position));
+    for (const span of segment.intactSpans(start))
+      rewriteBatches(segment, span, from, (bytes, position) => overwrite(file, bytes, position));
   } finally {
     segment.release();
   }
@@ -30,14 +31,15 @@ export async function rewriteRecords(segment: Segment, from: bigint, { disk, cop
 /** Passes all batches that end at or above `from` to `write`. Batches that are next to each other need only one write. */
 function rewriteBatches(
   segment: Segment,
-  { start, from }: { start: number; from: bigint },
+  span: { from: number; to: number },
+  from: bigint,
   write: (bytes: Buffer, position: number) => void,
 ): void {
   const file = segment.open();
   let pending: { bytes: Buffer; readonly position: number } | undefined;
   const writePending = () => pending && write(pending.bytes, pending.position);
   try {
-    const scan = { from: start, to: segment.size, expectedOffset: segment.baseOffset, checkCrc: true, gaps: true };
+    const scan = { ...span, expectedOffset: segment.baseOffset, checkCrc: true, gaps: true };
     const { position, fault } = scanBatches(file, scan, (batch, at) => {
       if (batch.lastOffset < from) return undefined;
       const { buffer: next } = batch;
@@ -65,8 +67,11 @@ async function replaceWithCopy(segment: Segment, start: number, disk: Disk): Pro
     const file = segment.open();
     const copy = disk.open(temporary, 'create');
     try {
-      await copyBytes(file, copy, start);
-      rewriteBatches(segment, { start, from: segment.baseOffset }, (bytes, position) => copy.write([bytes], position));
+      for (const span of segment.intactSpans(start)) {
+        await copyBytes(file, copy, span.from);
+        rewriteBatches(segment, span, segment.baseOffset, (bytes, position) => copy.write([bytes], position));
+      }
+      await copyBytes(file, copy, segment.size);
       await copy.sync();
     } finally {
       copy.close();

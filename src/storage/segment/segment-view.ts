@@ -1,4 +1,6 @@
+import type { Steps } from '#platform';
 import type { AbortedTransaction } from '../format/transaction-index.ts';
+import type { DamagedRanges } from './damaged-ranges.ts';
 import type { IndexedPosition } from './offset-index.ts';
 
 /** What a reader needs of a segment. Everything that needs the segment's files is asynchronous, so the files do not have to be local. */
@@ -10,6 +12,7 @@ export interface ReadableSegment {
   readonly maxTimestamp: bigint;
   /** The transactions whose abort markers are in this segment. */
   readonly abortedTransactions: readonly AbortedTransaction[];
+  readonly damage: DamagedRanges;
   /** Where the log file is, for error messages. */
   readonly location: string;
   /** Finds the last index entry at or below an offset. */
@@ -54,6 +57,16 @@ export class SegmentView<Item extends ReadableSegment = ReadableSegment> {
       return await operation();
     } finally {
       this.assertCurrent();
+    }
+  }
+
+  /** Like {@link wait}, for each step of a task. */
+  *guard<Result>(steps: Steps<Result>): Steps<Result> {
+    for (;;) {
+      this.assertCurrent();
+      const step = steps.next();
+      if (step.done) return step.value;
+      yield;
     }
   }
 

@@ -17,6 +17,7 @@ import {
 } from '../format/file-names.ts';
 import type { LogConfig } from '../format/log-config.ts';
 import { type AbortedTransaction, decodeAbortedTransactions, encodeAbortedTransactions } from '../format/transaction-index.ts';
+import { type DamagedRange, DamagedRanges } from './damaged-ranges.ts';
 import { type IndexCache, IndexFile } from './index-file.ts';
 import { type IndexedPosition, OffsetIndex, offsetIndexEntryBytes } from './offset-index.ts';
 import type { ReadableSegment } from './segment-view.ts';
@@ -50,6 +51,7 @@ export class Segment implements ReadableSegment {
   readonly rollJitterMs: number;
   readonly offsetIndex: OffsetIndex;
   readonly timeIndex: TimeIndex;
+  readonly damage = new DamagedRanges();
   abortedTransactions: AbortedTransaction[] = [];
   /** Size of all batches in bytes. The log file may be longer after a failed write. */
   size = 0;
@@ -126,34 +128,60 @@ export class Segment implements ReadableSegment {
     }
   }
 
-  /**
-   * Reads the batches from a file position on, synchronously and without checking their CRCs. Stops when `visit` returns false.
-   * @throws CorruptLogError, DiskError
-   */
-  scan(from: number, visit: (batch: RecordBatch, position: number) => boolean | undefined): void {
-    if (from >= this.size) return;
+  /** @throws DiskError */
+  readNow(position: number, length: number): Buffer {
     const file = this.open();
     try {
-      const options = { from, to: this.size, expectedOffset: this.baseOffset, checkCrc: false, gaps: true };
-      const { fault, position, nextOffset } = scanBatches(file, options, visit);
-      if (fault) throw corruptSegmentError(this, nextOffset, position, fault);
+      return file.readNow(position, length);
     } finally {
       this.release();
     }
   }
 
+  /** The file positions from `start` on, without the known damage. */
+  *intactSpans(start: number): Generator<{ from: number; to: number }> {
+    for (let from = start; from < this.size; ) {
+      const next = this.damage.nextFrom(from);
+      const to = next?.from ?? this.size;
+      if (from < to) yield { from, to };
+      from = next?.to ?? to;
+    }
+  }
+
   /**
-   * Finds the batch that contains `offset`, or the next one if compaction has removed it, synchronously.
+   * Reads the batches of {@link intactSpans}, synchronously. Stops when `visit` returns false.
+   * @throws CorruptLogError, DiskError
+   */
+  #scan(from: number, visit: (batch: RecordBatch, position: number) => boolean | undefined): void {
+    for (const span of this.intactSpans(from)) {
+      const file = this.open();
+      try {
+        const options = { ...span, expectedOffset: this.baseOffset, checkCrc: false, gaps: true };
+        const { fault, position, nextOffset } = scanBatches(file, options, visit);
+        if (fault) throw corruptSegmentError(this, nextOffset, position, fault);
+        if (position < span.to) return;
+      } finally {
+        this.release();
+      }
+    }
+  }
+
+  /**
+   * Finds the batch that contains `offset`, or the next one if compaction has removed it, synchronously. A damaged range counts as a batch.
    * @returns its file position, its base offset (at most `offset`), and the offset after the previous batch
    */
   findBatch(offset: bigint): { position: number; baseOffset: bigint; previousEnd: bigint } {
+    const range = this.damage.all.findLast(({ startOffset, endOffset }) => startOffset <= offset && offset <= endOffset);
+    if (range?.endOffset === offset) return { position: range.to, baseOffset: offset, previousEnd: offset };
+    if (range) return { position: range.from, baseOffset: range.startOffset, previousEnd: range.startOffset };
     const found = { position: 0, baseOffset: offset, previousEnd: this.baseOffset < offset ? this.baseOffset : offset };
-    this.scan(this.positionBefore(offset - 1n), (batch, position) => {
+    this.#scan(this.positionBefore(offset - 1n), (batch, position) => {
       if (batch.lastOffset < offset) Object.assign(found, { position: position + batch.sizeInBytes, previousEnd: batch.lastOffset + 1n });
       else if (batch.baseOffset < offset) found.baseOffset = batch.baseOffset;
       return batch.lastOffset < offset;
     });
-    return found;
+    const passed = this.damage.all.findLast(({ to, endOffset }) => to > found.position && endOffset < offset);
+    return passed ? { ...found, position: passed.to, previousEnd: passed.endOffset } : found;
   }
 
   path(suffix: SegmentSuffix): string {
@@ -232,6 +260,14 @@ export class Segment implements ReadableSegment {
     this.hasUnsavedIndexes = true;
   }
 
+  /** Like {@link addToIndexes}, for damaged bytes. */
+  addDamage(range: DamagedRange, lastEpoch: number): void {
+    this.damage.add(range);
+    this.size = range.to;
+    this.endOffset = range.endOffset;
+    this.lastEpoch = lastEpoch;
+  }
+
   /**
    * Truncates the segment to `offset`, which is at file position `position`. The file stays as it is until {@link shortenFile}. No more
    * batches can be appended to the segment.
@@ -239,17 +275,19 @@ export class Segment implements ReadableSegment {
   truncate(offset: bigint, position: number): void {
     this.size = position;
     this.closed = true;
+    this.damage.remove(({ from }) => from >= position);
     const relativeOffset = this.relative(offset);
     this.offsetIndex.truncateTo(relativeOffset);
     this.timeIndex.truncateTo(relativeOffset);
     this.abortedTransactions = this.abortedTransactions.filter(({ lastOffset }) => lastOffset < offset);
     this.hasUnsavedIndexes = true;
     this.#continueAfterIndexes();
-    this.scan(this.positionBefore(this.maxTimestampOffset), (batch) => {
+    this.#scan(this.positionBefore(this.maxTimestampOffset), (batch) => {
       this.#addTimestamp(batch);
       this.#setLastBatch(batch);
       return undefined;
     });
+    this.endOffset = offset;
   }
 
   /** Shortens the log file to `size` bytes after a truncation. */
@@ -274,7 +312,7 @@ export class Segment implements ReadableSegment {
     const index = this.offsetIndex.file.encode();
     const timeIndex = this.timeIndex.file.encode();
     const transactions = encodeAbortedTransactions(this.abortedTransactions);
-    const isComplete = !this.offsetIndex.file.hasLostEntries && !this.timeIndex.file.hasLostEntries;
+    const isComplete = !this.offsetIndex.file.hasLostEntries && !this.timeIndex.file.hasLostEntries && !this.damage.hasUnreplayed;
     try {
       write('.index', index);
       write('.timeindex', timeIndex);

@@ -15,6 +15,7 @@ import { type LogConfig, segmentMsOf } from '../format/log-config.ts';
 import { createPartitionMetadata } from '../format/partition-metadata.ts';
 import { decodeProducerSnapshot, epochOfSnapshot, stampProducerSnapshot } from '../format/producer-snapshot.ts';
 import type { AbortedTransaction } from '../format/transaction-index.ts';
+import type { DamagedRange } from './damaged-ranges.ts';
 import type { IndexCache } from './index-file.ts';
 import { maxRelativeOffset, Segment } from './segment.ts';
 import { SegmentView, StaleViewError } from './segment-view.ts';
@@ -185,6 +186,11 @@ export class Segments {
     return this.#list.reduce((bytes, segment) => bytes + segment.size, 0);
   }
 
+  /** The known damage of all segments, in ascending order. */
+  get damagedRanges(): DamagedRange[] {
+    return this.#list.flatMap(({ damage }) => damage.all);
+  }
+
   /** Size of the batches from an offset on. It can include one index interval of earlier batches. */
   sizeFrom(offset: bigint): number {
     if (offset >= this.#logEndOffset) return 0;
@@ -276,8 +282,9 @@ export class Segments {
   }
 
   /** Returns the producer snapshots with their content, newest first. */
-  *snapshotsNewestFirst(): Generator<{ offset: bigint; bytes: Buffer }> {
-    for (const offset of this.#snapshots.offsets.reverse()) yield { offset, bytes: this.#run(() => this.#snapshots.read(offset)) };
+  *snapshotsNewestFirst(upTo = this.#logEndOffset): Generator<{ offset: bigint; bytes: Buffer }> {
+    for (const offset of this.#snapshots.offsets.reverse())
+      if (offset <= upTo) yield { offset, bytes: this.#run(() => this.#snapshots.read(offset)) };
   }
 
   /**
@@ -454,6 +461,20 @@ export class Segments {
       this.#replacement = undefined;
     });
     return { rest: this.view(this.#list[first + 1]!.baseOffset), synced };
+  }
+
+  /** Replaces the transaction indexes of the last segments, and the producer snapshots after the first of them. {@link sync} writes them. */
+  replaceTransactionState(replayed: readonly { segment: Segment; snapshot: Buffer; aborted: AbortedTransaction[] }[]): void {
+    const { baseOffset } = replayed[0]!.segment;
+    this.#runOrGoOffline(() => this.#snapshots.remove((offset) => offset > baseOffset));
+    this.#isDirectoryUnsynced = true;
+    for (const { segment, snapshot, aborted } of replayed) {
+      segment.abortedTransactions = aborted;
+      segment.hasUnsavedIndexes = true;
+      if (segment === this.active) this.#mustSaveActiveIndexes = true;
+      else this.#addUnsynced(segment);
+      if (segment.baseOffset > baseOffset) this.#snapshots.add(segment.baseOffset, this.#stamp(segment.baseOffset, snapshot));
+    }
   }
 
   /**

@@ -50,8 +50,8 @@ export async function checkDisk(
 ): Promise<{ wrong?: string; refused: number }> {
   try {
     const directory = await openDirectoryOn(disk);
-    const refused = directory.failedPartitions();
-    if (refused.length > 0 && !hasGarbage) return { wrong: `rejected: ${refused[0]!.failure.message}`, refused: refused.length };
+    const refused = findRefused(directory);
+    if (refused.length > 0 && !hasGarbage) return { wrong: `rejected: ${refused[0]!.reason}`, refused: refused.length };
     const wrong = (await compareWithExpectations(directory, moment)) ?? (await checkSecondCrash(directory, disk));
     return wrong === undefined ? { refused: refused.length } : { wrong, refused: refused.length };
   } catch (error) {
@@ -59,12 +59,24 @@ export async function checkDisk(
   }
 }
 
+/** The partitions that recovery reports as corrupt, in whole or in part. */
+function findRefused(directory: LogDirectory): { topic: string; partition: number; reason: string }[] {
+  return [
+    ...directory.failedPartitions().map(({ topic, partition, failure }) => ({ topic, partition, reason: failure.message })),
+    ...directory.damagedLogs.all.map(({ topic, partition, segments }) => ({ topic, partition, reason: segments.damagedRanges[0]!.fault })),
+  ];
+}
+
+function findIntact(directory: LogDirectory) {
+  return directory.partitions().filter(({ segments }) => segments.damagedRanges.length === 0);
+}
+
 async function compareWithExpectations(directory: LogDirectory, moment: ExpectedState): Promise<string | undefined> {
   const isClean = directory.lastCleanShutdown !== undefined;
   if (isClean && moment.clean === 'no') return 'recovery reports a clean shutdown that did not happen (S2)';
   if (!isClean && moment.clean === 'yes') return 'recovery does not recognize the clean shutdown';
-  const refused = new Set(directory.failedPartitions().map(({ topic, partition }) => `${topic}-${partition}`));
-  for (const log of directory.partitions()) {
+  const refused = new Set(findRefused(directory).map(({ topic, partition }) => `${topic}-${partition}`));
+  for (const log of findIntact(directory)) {
     const expectation = moment.partitions.get(log.name);
     if (!expectation) return `${log.name} exists, but was deleted or never created (S9)`;
     if (expectation.topicId !== log.topicId) return `${log.name} has topic id ${log.topicId}, expected ${expectation.topicId} (M3)`;
@@ -183,17 +195,17 @@ async function compareTimeIndex(log: PartitionLog, { logStartOffset, batches }: 
 /** Appends and flushes more records, simulates another power failure, and checks that recovery finds all of them. */
 async function checkSecondCrash(directory: LogDirectory, disk: SimulatedDisk): Promise<string | undefined> {
   const before = new Map<string, RecoveredLogContent>();
-  for (const log of directory.partitions()) {
+  for (const log of findIntact(directory)) {
     const batch = batchOf(['after the crash'], { baseOffset: log.logEndOffset, leaderEpoch: 1_000_000 });
     log.appendAsFollower(batch);
     before.set(log.name, await readLog(log));
   }
-  await Promise.all(directory.partitions().map((log) => log.flush()));
-  const isRefused = directory.failedPartitions().length > 0;
-  const durable = directory.partitions().filter((log) => log.config.flush === 'fsync');
+  await Promise.all(findIntact(directory).map((log) => log.flush()));
+  const isRefused = findRefused(directory).length > 0;
+  const durable = findIntact(directory).filter((log) => log.config.flush === 'fsync');
   const again = await openDirectoryOn(disk.crash('strict'));
-  if (!isRefused && again.failedPartitions().length > 0)
-    return `recovery after a second power failure rejected partitions: ${again.failedPartitions()[0]!.failure.message}`;
+  if (!isRefused && findRefused(again).length > 0)
+    return `recovery after a second power failure rejected partitions: ${findRefused(again)[0]!.reason}`;
   for (const { name, topic, partition } of durable) {
     const log = again.partition(topic, partition);
     if (!log) return `${name} is missing after a second power failure`;

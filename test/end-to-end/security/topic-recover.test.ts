@@ -5,7 +5,20 @@ import { expect, onTestFinished, test } from 'vitest';
 import { runInProcess } from '#cli/testing-in-process.ts';
 import { startCluster } from '../../../src/index.ts';
 
-test('topic recover needs DESCRIBE for the dry run and ALTER for the salvage of a log that a read found corrupt, which is audited', async () => {
+test.each([
+  { damage: 'range', finding: 'offsets 1 to 1 of orders-0', outcome: { leader: 1, givenUp: false }, changes: ['give up offsets 1 to 1'] },
+  {
+    damage: 'log',
+    finding: 'without a leader',
+    outcome: { elect: 1, elected: false },
+    changes: ['salvage the corrupt log', 'elect broker 1 as the unclean leader'],
+  },
+])('topic recover of a damaged $damage needs DESCRIBE for the dry run and ALTER for its audited changes', async ({
+  damage,
+  finding,
+  outcome,
+  changes,
+}) => {
   const directory = mkdtempSync(join(tmpdir(), 'recover-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const auditFile = join(directory, 'audit.log');
@@ -31,20 +44,20 @@ test('topic recover needs DESCRIBE for the dry run and ALTER for the salvage of 
   await cluster.broker(1).stop();
   const segment = join(directory, '1', 'orders-0', `${'0'.repeat(20)}.log`);
   writeFileSync(segment, readFileSync(segment, 'latin1').replace('second', 'sacond'), 'latin1');
+  if (damage === 'log') writeFileSync(`${segment}.swap`, 'garbage');
   await cluster.broker(1).start();
   // This read finds the damage.
   void cluster.records('orders').catch(() => {});
-  await expect.poll(async () => (await runAs('admin', 'topic describe orders')).output).toContain('NO LEADER');
+  await expect.poll(async () => (await runAs('admin', 'doctor')).output).toContain(finding);
 
   const { plan, partitions } = JSON.parse((await runAs('viewer', 'topic recover --json')).output);
   const execute = `topic recover --execute --plan=${plan}`;
 
-  expect(partitions).toMatchObject([{ elect: 1, loss: { damagedRanges: [{ startOffset: 1, endOffset: 2 }], tail: null }, elected: false }]);
+  expect(partitions).toMatchObject([{ ...outcome, loss: { damagedRanges: [{ startOffset: 1, endOffset: 2 }], tail: null } }]);
   expect((await runAs('app', 'topic recover')).errors).toContain('CLUSTER_AUTHORIZATION_FAILED');
   expect((await runAs('viewer', execute)).errors).toContain('CLUSTER_AUTHORIZATION_FAILED');
   expect(await runAs('admin', execute)).toMatchObject({ code: 0 });
   expect((await runAs('app', 'consume orders -e -f %o,')).output).toBe('0,2,');
   const audit = readFileSync(auditFile, 'utf8');
-  expect(audit).toMatch(/User:admin.*salvage the corrupt log of orders-0/);
-  expect(audit).toMatch(/User:admin.*elect broker 1 as the unclean leader of orders-0/);
+  for (const change of changes) expect(audit).toMatch(new RegExp(`User:admin.*${change} of orders-0`));
 });

@@ -1,0 +1,31 @@
+import type { OffsetRange } from '#storage';
+import type { Bucket } from './bucket.ts';
+import { type Catalog, extentIndexOf, partitionKey } from './catalog.ts';
+import type { PartitionId } from './source.ts';
+
+/** Reads the batches with which a broker repairs damaged offsets. Only one read may run at a time. */
+export class RangeReader {
+  readonly #bucket: Bucket;
+  #catalog: Catalog | undefined;
+
+  constructor(bucket: Bucket) {
+    this.#bucket = bucket;
+  }
+
+  /**
+   * Returns the intact extents with offsets of the range, from the newest log of the partition first. Closed logs count too, because the
+   * damage stops a new upload. The caller must compare the leader epochs.
+   * @throws ObjectStoreError, BucketError
+   */
+  async *read(range: PartitionId & OffsetRange): AsyncGenerator<OffsetRange & { readonly records: Buffer }> {
+    this.#catalog = await this.#bucket.refreshCatalog(this.#catalog);
+    const logs = [...this.#catalog.logs()].filter((log) => partitionKey(log) === partitionKey(range));
+    for (const log of logs.sort((a, b) => b.id - a.id)) {
+      for (const extent of log.extents.slice(extentIndexOf(log, range.startOffset))) {
+        if (extent.baseOffset >= range.endOffset) break;
+        const [records] = await this.#bucket.readExtents([extent]);
+        if (Buffer.isBuffer(records)) yield { startOffset: extent.baseOffset, endOffset: extent.endOffset, records };
+      }
+    }
+  }
+}

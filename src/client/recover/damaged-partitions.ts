@@ -1,0 +1,44 @@
+import { KafkaError } from '#protocol';
+import { describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
+import type { DescribedTopic } from '../admin/describe-topics.ts';
+import type { Cluster } from '../cluster.ts';
+import { readMetadata } from '../read-metadata.ts';
+import { withRetry } from '../retry.ts';
+import type { OfflinePartition, OffsetRange } from './offline-partition.ts';
+
+/** The damaged offsets of a partition that its leader has not repaired. */
+export interface DamagePlan {
+  readonly partition: Pick<OfflinePartition, 'topic' | 'topicId' | 'partition' | 'leaderEpoch'>;
+  readonly leader: number;
+  /** Giving up a range may abort the transactions that are open from `undecidedOffset` up to the range. */
+  readonly damagedRanges: readonly (OffsetRange & { readonly undecidedOffset: bigint })[];
+  /** The replicas that are down. They may have intact copies. */
+  readonly downBrokers: readonly number[];
+  readonly election?: undefined;
+}
+
+/** Asks the leaders of these topics for their damaged ranges. */
+export async function inspectDamagedPartitions(cluster: Cluster, topics: readonly DescribedTopic[]): Promise<DamagePlan[]> {
+  const { brokers } = await readMetadata(cluster, []);
+  const leaders = new Set(topics.flatMap(({ partitions }) => partitions.map(({ leader }) => leader)).filter((id) => brokers.has(id)));
+  const byLeader = new Map(await Promise.all(Array.from(leaders, async (id) => [id, await readDamagedRanges(cluster, id)] as const)));
+  return topics.flatMap(({ name: topic, id: topicId, partitions }) =>
+    partitions.flatMap(({ partition, leader, leaderEpoch, replicas }) => {
+      const damagedRanges = (byLeader.get(leader) ?? [])
+        .filter((range) => range.partition === `${topic}-${partition}`)
+        .map(({ startOffset, endOffset, undecidedOffset }) => ({ startOffset, endOffset, undecidedOffset }));
+      const downBrokers = replicas.filter((id) => !brokers.has(id));
+      return damagedRanges.length === 0
+        ? []
+        : { partition: { topic, topicId, partition, leaderEpoch }, leader, damagedRanges, downBrokers };
+    }),
+  );
+}
+
+function readDamagedRanges(cluster: Cluster, broker: number) {
+  return withRetry(cluster, 'read', async () => {
+    const { errorCode, results } = await cluster.send(broker, describeLogDirs, { topics: [] });
+    if (errorCode !== 'NONE') throw new KafkaError(errorCode);
+    return results.flatMap(({ damagedRanges }) => damagedRanges);
+  });
+}

@@ -1,0 +1,49 @@
+/** The batches that take the place of offsets which an operator has given up. */
+import { buildEmptyBatch, buildEndTransactionMarker, RecordBatch } from '#protocol';
+import type { EpochCache } from '../format/epoch-cache.ts';
+import type { OffsetRange } from '../segment/damaged-ranges.ts';
+
+/** Replaces a lost transaction marker. Without it, the next marker of the producer would decide the transaction. */
+export interface LostMarker {
+  readonly offset: bigint;
+  readonly type: 'ABORT' | 'COMMIT';
+  readonly producerId: bigint;
+  readonly producerEpoch: number;
+}
+
+/** Covers a range with these markers, and with empty batches between them. */
+export function buildFiller(range: OffsetRange, epochs: EpochCache, markers: readonly LostMarker[] = []): RecordBatch[] {
+  const cuts = markers.flatMap(({ offset }) => [offset, offset + 1n]);
+  return splitByEpoch(range, epochs, cuts).map((part) => {
+    const marker = markers.find(({ offset }) => offset === part.baseOffset);
+    return new RecordBatch(marker ? buildLostMarker(marker, part.leaderEpoch) : buildEmptyBatch({ ...part, timestamp: -1n }));
+  });
+}
+
+export function buildLostMarker({ offset, type, producerId, producerEpoch }: LostMarker, leaderEpoch: number): Buffer {
+  return buildEndTransactionMarker({
+    baseOffset: offset,
+    leaderEpoch,
+    type,
+    producerId,
+    producerEpoch,
+    coordinatorEpoch: 0,
+    timestamp: -1n,
+  });
+}
+
+export function isFiller({ recordCount, isControl, maxTimestamp }: RecordBatch): boolean {
+  return maxTimestamp === -1n && (recordCount === 0 || isControl);
+}
+
+/** Divides a range where a leader epoch starts, and at further offsets. */
+export function splitByEpoch({ startOffset, endOffset }: OffsetRange, epochs: EpochCache, cuts: readonly bigint[] = []) {
+  const starts = [...new Set([startOffset, ...cuts, ...epochs.entries.map((entry) => entry.startOffset)])]
+    .filter((offset) => offset >= startOffset && offset < endOffset)
+    .sort((a, b) => Number(a - b));
+  return starts.map((baseOffset, index) => ({
+    baseOffset,
+    endOffset: starts[index + 1] ?? endOffset,
+    leaderEpoch: epochs.epochOf(baseOffset) ?? -1,
+  }));
+}

@@ -1,0 +1,72 @@
+/** Reads batches for the repair of another replica. */
+import { type Clock, type Disk, DiskError } from '#platform';
+import { batchesIn, maxOffset, minOffset, type RecordBatch } from '#protocol';
+import { readPartitionMetadata } from '../format/partition-metadata.ts';
+import type { PartitionLog } from '../log/partition-log.ts';
+import { IntactBatches } from '../recovery/intact-batches.ts';
+import { DamagedRangeError, type OffsetRange } from '../segment/damaged-ranges.ts';
+import type { Copy } from './copies.ts';
+
+const maxBytes = 1024 * 1024;
+
+/**
+ * Reads the first intact, committed batches in a range; undefined if there are none.
+ * @param wanted.isCommitted whether the damaged replica knows that. The same offset and leader epoch then identify the committed batch
+ * @throws KafkaError
+ */
+export async function readCopy(log: PartitionLog, wanted: OffsetRange & { readonly isCommitted: boolean }): Promise<Copy | undefined> {
+  const upTo = wanted.isCommitted ? log.logEndOffset : log.highWatermark;
+  const end = minOffset(wanted.endOffset, upTo);
+  for (let fetchOffset = maxOffset(wanted.startOffset, log.segments.localLogStartOffset); fetchOffset < end; ) {
+    // Offsets between two segments are lost, not compacted.
+    const [segment, next] = log.segments.view(fetchOffset).segments;
+    if (next !== undefined && fetchOffset >= segment!.endOffset) {
+      fetchOffset = next.baseOffset;
+      continue;
+    }
+    try {
+      const { records } = await log.read({ fetchOffset, maxBytes, upTo: minOffset(upTo, segment!.endOffset) });
+      const batches = [...batchesIn(records)];
+      if (batches.length === 0) return undefined;
+      return {
+        startOffset: minOffset(fetchOffset, batches[0]!.baseOffset),
+        endOffset: minOffset(end, batches.at(-1)!.lastOffset + 1n),
+        records: Buffer.concat(batches.filter(({ baseOffset }) => baseOffset < end).map(({ buffer }) => buffer)),
+        purgedOffset: log.purgedTombstones.endOffset,
+      };
+    } catch (error) {
+      if (!(error instanceof DamagedRangeError)) throw error;
+      fetchOffset = error.endOffset;
+    }
+  }
+  return undefined;
+}
+
+/**
+ * Like {@link readCopy}, for the directory of a corrupt log. Its high watermark is unknown, so use it only for offsets that the damaged
+ * replica knows to be committed.
+ */
+export async function readCopyFromFiles(
+  { disk, clock }: { readonly disk: Disk; readonly clock: Clock },
+  directory: string,
+  { topicId, startOffset, endOffset }: OffsetRange & { readonly topicId: string },
+): Promise<Copy | undefined> {
+  const batches: RecordBatch[] = [];
+  let bytes = 0;
+  try {
+    if (readPartitionMetadata(disk, directory) !== topicId) return undefined;
+    const files = { disk, directory, logStartOffset: startOffset, hasGaps: false, leaderEpoch: Number.POSITIVE_INFINITY, journaled: [] };
+    for await (const { batch, damagedFrom } of new IntactBatches(files)) {
+      if (batch.baseOffset >= endOffset || bytes >= maxBytes || (bytes > 0 && damagedFrom !== undefined)) break;
+      await clock.scheduler.pause();
+      if (batch.baseOffset < startOffset) continue;
+      batches.push(batch);
+      bytes += batch.sizeInBytes;
+    }
+  } catch (error) {
+    if (!(error instanceof DiskError) || error.isTransient) throw error;
+  }
+  if (batches.length === 0) return undefined;
+  const records = Buffer.concat(batches.map(({ buffer }) => buffer));
+  return { startOffset: batches[0]!.baseOffset, endOffset: batches.at(-1)!.lastOffset + 1n, records, purgedOffset: endOffset };
+}

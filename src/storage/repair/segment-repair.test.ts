@@ -1,0 +1,258 @@
+import { describe, expect, test } from 'vitest';
+import { batchesIn, buildEndTransactionMarker, type RecordBatch } from '#protocol';
+import { segmentFileName } from '../format/file-names.ts';
+import type { LogDirectory, PartitionLog } from '../index.ts';
+import { DamagedRangeError } from '../segment/damaged-ranges.ts';
+import { batchOf, contentOf, createLog, openDirectory, readBatches, startWorld, sweepDiskSteps, textsOf, type World } from '../testing.ts';
+import { verifyCopy } from './copies.ts';
+
+const config = { indexIntervalBytes: 150 };
+const endings = ['a clean stop', 'a kill', 'the loss of its indexes'] as const;
+type Ending = (typeof endings)[number];
+
+const data = (producerId: bigint, text: string) =>
+  batchOf([text], { producerId, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+const marker = (producerId: bigint, type: 'ABORT' | 'COMMIT') =>
+  buildEndTransactionMarker({ type, producerId, producerEpoch: 0, coordinatorEpoch: 1, timestamp: 1_700_000_000_000 });
+/** Twelve batches of two records. */
+const plain = () => Array.from({ length: 12 }, (_, index) => batchOf([`a${index}`, `b${index}`], { timestamp: 1000 + index }));
+
+/** A log with six batches per segment. Leader epoch 2 starts with the fourth batch. */
+class Bench {
+  readonly world: World;
+  directory!: LogDirectory;
+  originals: RecordBatch[] = [];
+
+  constructor(seed?: number) {
+    this.world = startWorld(seed);
+  }
+
+  get log(): PartitionLog {
+    return this.directory.partition('orders', 0) ?? expect.fail(this.directory.failedPartitions()[0]?.failure.message);
+  }
+
+  async write(batches: readonly Buffer[]): Promise<this> {
+    const { directory, log } = await createLog(this.world, config);
+    this.directory = directory;
+    for (const [index, batch] of batches.entries()) {
+      if (index === 6) log.roll();
+      const { firstOffset } = log.append(batch, { leaderEpoch: index < 3 ? 1 : 2, origin: 'coordinator' });
+      this.originals.push(...batchesIn(Buffer.from(await readBatches(log, firstOffset, 1, log.logEndOffset))));
+    }
+    await log.syncFiles();
+    log.highWatermark = log.logEndOffset;
+    // A clean stop removes the journal.
+    await this.restart('a clean stop');
+    return this;
+  }
+
+  /** Changes the bytes from the start of a batch on. */
+  async damage(index: number, change: (bytes: Buffer) => unknown = (bytes) => (bytes[69]! ^= 1)): Promise<void> {
+    const first = index < 6 ? 0 : 6;
+    const path = `/data/orders-0/${segmentFileName(this.originals[first]!.baseOffset, '.log')}`;
+    const bytes = Buffer.from(this.world.disk.readFile(path));
+    change(bytes.subarray(this.originals.slice(first, index).reduce((sum, { sizeInBytes }) => sum + sizeInBytes, 0)));
+    const file = this.world.disk.open(path, 'write');
+    file.write([bytes], 0);
+    await file.sync();
+    file.close();
+  }
+
+  async restart(ending: Ending | 'no stop'): Promise<void> {
+    const { world } = this;
+    if (ending === 'no stop') return;
+    if (ending === 'a kill') world.disk = world.disk.restart();
+    else await this.directory.close();
+    if (ending === 'the loss of its indexes')
+      for (const name of world.disk.list('/data/orders-0')) if (name.endsWith('.checksum')) world.disk.remove(`/data/orders-0/${name}`);
+    this.directory = await openDirectory(world, { config });
+  }
+
+  /** Reads from each offset, the last one first. @returns the offsets whose read fails */
+  async findUnreadable(): Promise<number[]> {
+    const unreadable: number[] = [];
+    const all = Buffer.concat(this.originals.map(({ buffer }) => buffer));
+    for (let offset = this.originals.at(-1)!.lastOffset; offset >= 0n; offset--) {
+      try {
+        const bytes = await readBatches(this.log, offset, 300, this.originals.at(-1)!.lastOffset + 1n);
+        const start = all.indexOf(this.originals.find(({ lastOffset }) => lastOffset >= offset)!.buffer);
+        if (bytes.length === 0 || all.indexOf(bytes) !== start) expect.fail(`wrong bytes at offset ${offset}`);
+      } catch (error) {
+        if (!(error instanceof DamagedRangeError)) throw error;
+        unreadable.unshift(Number(offset));
+      }
+    }
+    return unreadable;
+  }
+
+  repair(startOffset = 0n, endOffset = 100n): Promise<void> {
+    const { log } = this;
+    const range = log.segments.damagedRanges[0]!;
+    const copy = { startOffset, endOffset, records: Buffer.concat(this.originals.map(({ buffer }) => buffer)), purgedOffset: 0n };
+    return this.directory.damagedLogs.repair(
+      log,
+      [range],
+      [verifyCopy(copy, range, { epochs: log.epochs, hasGaps: false, purgedOffset: 0n })!],
+    );
+  }
+
+  giveUp(): Promise<void> {
+    return this.directory.damagedLogs.giveUp(this.log, this.log.segments.damagedRanges[0]!);
+  }
+
+  /** Reads like a read_committed consumer, up to the last stable offset or an error. */
+  async readCommitted(): Promise<string[]> {
+    const { log } = this;
+    const texts: string[] = [];
+    try {
+      for (let fetchOffset = 0n; fetchOffset < log.lastStableOffset; ) {
+        const read = await log.read({ fetchOffset, upTo: log.lastStableOffset, maxBytes: 1, listsAbortedTransactions: true });
+        const batch = [...batchesIn(read.records)][0]!;
+        const isAborted = read.abortedTransactions.some(({ producerId }) => producerId === batch.producerId);
+        if (!batch.isControl && !isAborted) texts.push(...textsOf(batch.buffer));
+        fetchOffset = batch.lastOffset + 1n;
+      }
+    } catch (error) {
+      if (!(error instanceof DamagedRangeError)) throw error;
+    }
+    return texts;
+  }
+}
+
+describe.each(['no stop', ...endings] as const)('a log with damage after %s (S14)', (ending) => {
+  test.each([
+    { field: 'base offset', at: 7 },
+    { field: 'high bytes of the base offset', at: 2 },
+    { field: 'length', at: 11 },
+    { field: 'high bytes of the length', at: 9 },
+    { field: 'leader epoch', at: 14 },
+    { field: 'magic', at: 16 },
+    { field: 'CRC', at: 18 },
+    { field: 'last offset delta', at: 26 },
+    { field: 'records', at: 69 },
+  ])('fails only the reads of a batch with a flipped bit in its $field, until its repair', async ({ at }) => {
+    for (const index of ending === 'a kill' ? [6, 8, 11] : ending === 'no stop' ? [3, 5] : [0, 3, 5, 11]) {
+      const bench = await new Bench().write(plain());
+      await bench.damage(index, (bytes) => (bytes[at]! ^= 1));
+      await bench.restart(ending);
+
+      expect(await bench.findUnreadable().catch(String), `batch ${index}`).toEqual([2 * index, 2 * index + 1]);
+      bench.log.append(batchOf(['new']), { leaderEpoch: 2, origin: 'client' });
+      await bench.repair();
+      await bench.restart('a kill');
+
+      expect(await bench.findUnreadable()).toEqual([]);
+      expect(bench.log.logEndOffset).toBe(25n);
+    }
+  });
+
+  test('keeps a partial repair of zeroed batches, and gives up only the rest', async () => {
+    const bench = await new Bench().write(plain());
+    const content = await contentOf(bench.log);
+    await bench.damage(1, (bytes) => bytes.fill(0, 30, 270));
+    await bench.restart(ending);
+    expect(await bench.findUnreadable()).toEqual([2, 3, 4, 5, 6, 7, 8, 9]);
+
+    await bench.repair(4n, 6n);
+    await bench.restart(ending);
+    expect(await bench.findUnreadable()).toEqual([2, 3, 6, 7, 8, 9]);
+    await expect(bench.log.reader.offsetForTimestamp(1003n)).rejects.toThrow('are damaged');
+    await bench.repair();
+    await bench.giveUp();
+    await bench.restart(ending);
+
+    expect(await contentOf(bench.log)).toEqual(content.toSpliced(6, 4));
+    expect(bench.directory.setAside.items).toHaveLength(1);
+  });
+
+  test.each([
+    { end: 'repair', next: [data(4n, 'next'), marker(4n, 'COMMIT')] },
+    { end: 'giveUp', next: [data(4n, 'next'), marker(4n, 'COMMIT')] },
+    { end: 'repair', next: [batchOf(['next'])] },
+    { end: 'giveUp', next: [batchOf(['next'])] },
+  ] as const)('never exposes the records of a damaged abort marker, before or after its $end (S15)', async ({ end, next }) => {
+    // The last byte of the producer id, and the type of the marker.
+    for (const at of [50, 69]) {
+      const first = [data(5n, 'other'), data(4n, 'aborted'), marker(4n, 'ABORT'), marker(5n, 'COMMIT'), batchOf(['a']), batchOf(['b'])];
+      const bench = await new Bench().write([...first, ...next]);
+      const committed = await bench.readCommitted();
+      await bench.damage(2, (bytes) => (bytes[at]! ^= 1));
+      await bench.restart(ending);
+      await bench.restart('a clean stop');
+      expect(await bench.readCommitted()).toEqual(['0:other']);
+
+      await bench[end]();
+
+      for (const later of ['no stop', ...endings] as const) {
+        await bench.restart(later);
+        expect(await bench.readCommitted(), later).toEqual(committed);
+      }
+    }
+  });
+
+  test.each([
+    { offset: 22n, end: 22n, ranges: 1 },
+    { offset: 18n, end: 18n, ranges: 1 },
+    { offset: 17n, end: 16n, ranges: 0 },
+  ])('can be truncated to offset $offset', async ({ offset, end, ranges }) => {
+    const bench = await new Bench().write(plain().with(0, batchOf(['a', 'b'], { producerId: 1n, producerEpoch: 0, baseSequence: 0 })));
+    await bench.damage(8, (bytes) => (bytes[16]! ^= 1));
+    await bench.restart(ending);
+    await bench.findUnreadable();
+
+    await bench.log.truncateTo(offset);
+    await bench.directory.checkpoint();
+    await bench.restart(ending);
+
+    expect([bench.log.logEndOffset, bench.log.segments.damagedRanges.length]).toEqual([end, ranges]);
+  });
+});
+
+test('giving up a commit marker keeps the transaction committed, if the transaction index is intact', async () => {
+  const bench = await new Bench().write([data(4n, 'kept'), marker(4n, 'COMMIT'), data(4n, 'aborted'), marker(4n, 'ABORT')]);
+  await bench.damage(1);
+  await bench.findUnreadable();
+
+  await bench.giveUp();
+  await bench.restart('the loss of its indexes');
+
+  expect(await bench.readCommitted()).toEqual(['0:kept']);
+});
+
+test('a salvage aborts each transaction whose marker may be lost, even if the damage has fewer offsets (S15)', async () => {
+  const open = [data(3n, 'open'), data(4n, 'aborted'), data(5n, 'open')];
+  const bench = await new Bench().write([...open, marker(4n, 'ABORT'), data(4n, 'next'), marker(4n, 'COMMIT'), batchOf(['last'])]);
+  await bench.damage(3);
+  const { directory, log } = bench;
+  const replica = { topic: 'orders', topicId: log.topicId, partition: 0, leaderEpoch: 3 };
+
+  await directory.salvagePartition(replica, log.config, await directory.scanCorruptPartition(replica));
+  bench.log.highWatermark = bench.log.logEndOffset;
+
+  expect(await bench.readCommitted()).toEqual(['6:last']);
+});
+
+test('a power failure during a repair leaves the damaged or the repaired range, and the transaction aborted', async () => {
+  const outcomes = new Set<string>();
+  await sweepDiskSteps(1, async (runPartly, seed) => {
+    const rest = ['a', 'b', 'c', 'd'].map((text) => batchOf([text.repeat(30)]));
+    const bench = await new Bench(seed).write([data(4n, 'aborted'), marker(4n, 'ABORT'), ...rest, data(4n, 'next'), marker(4n, 'COMMIT')]);
+    const { world } = bench;
+    const committed = await bench.readCommitted();
+    for (const index of [1, 5]) await bench.damage(index);
+    await bench.restart('the loss of its indexes');
+
+    const running = bench.repair().catch(() => {});
+    await runPartly(world.disk, running);
+    bench.directory.halt();
+    world.disk = world.disk.crash('hostile');
+    await running;
+    bench.directory = await openDirectory(world, { config });
+
+    outcomes.add(String(await bench.findUnreadable()));
+    expect(await bench.readCommitted()).not.toContain('0:aborted');
+    while (bench.log.segments.damagedRanges.length > 0) await bench.repair();
+    expect(await bench.readCommitted()).toEqual(committed);
+  });
+  expect([...outcomes]).toEqual(['1,5', '5']);
+});

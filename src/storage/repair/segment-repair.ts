@@ -1,0 +1,273 @@
+import { DiskError, type Steps } from '#platform';
+import { KafkaError, RecordBatch } from '#protocol';
+import { SegmentCopy } from '../cleaner/segment-copy.ts';
+import { EpochCache } from '../format/epoch-cache.ts';
+import { NoSpaceError } from '../format/errors.ts';
+import { encodeProducerSnapshot } from '../format/producer-snapshot.ts';
+import type { AbortedTransaction } from '../format/transaction-index.ts';
+import type { LogHost } from '../log/log-host.ts';
+import type { PartitionLog } from '../log/partition-log.ts';
+import { loadSnapshot } from '../producers/producer-reload.ts';
+import { ProducerStates, readMarker } from '../producers/producer-state.ts';
+import { restoreRecentBatches } from '../producers/recent-batches.ts';
+import { DamageScan, type SegmentPart } from '../segment/damage-scan.ts';
+import {
+  buildPlaceholder,
+  type DamagedRange,
+  describeOffsets,
+  findAffectedTransactions,
+  findUndecidedOffset,
+  type OffsetRange,
+  type OpenTransaction,
+} from '../segment/damaged-ranges.ts';
+import type { Segment } from '../segment/segment.ts';
+import { SegmentView, StaleViewError } from '../segment/segment-view.ts';
+import { findUncovered, type Patch } from './copies.ts';
+import { buildFiller, type LostMarker, splitByEpoch } from './filler.ts';
+
+/**
+ * Replaces damaged ranges of one segment. It writes a copy of the segment, and swaps it in as the log cleaner does. So a crash leaves the
+ * damaged or the repaired segment. The methods throw StaleViewError if the log has changed, and KafkaError.
+ */
+export class SegmentRepair {
+  readonly #host: LogHost;
+  readonly #log: PartitionLog;
+  readonly #segment: Segment;
+  /** The whole log, because a replay may start at an earlier segment. */
+  readonly #view: SegmentView<Segment>;
+
+  /** @param ranges of one segment */
+  constructor(host: LogHost, log: PartitionLog, ranges: readonly DamagedRange[], signal: AbortSignal) {
+    const view = log.segments.view(0n);
+    const segment = view.segments.find(({ damage }) => ranges.every((range) => damage.all.includes(range)));
+    if (segment === undefined) throw new StaleViewError('the damage has changed');
+    this.#host = host;
+    this.#log = log;
+    this.#segment = segment;
+    const isCurrent = () => view.isCurrent && !signal.aborted && log.failure === undefined;
+    this.#view = new SegmentView(view.segments, { isCurrent, logEndOffset: () => log.logEndOffset });
+  }
+
+  /** Replaces a range with empty batches, and with the transaction markers that it may have had. */
+  async giveUp(range: DamagedRange): Promise<void> {
+    const { startOffset, endOffset } = range;
+    const { open, epochBefore } = await this.#run(this.#readUpTo(range));
+    const markers = await this.#run(this.#findLostMarkers(range, open));
+    await this.replace([
+      { startOffset, endOffset, batches: buildFiller(range, this.#epochsAfter(epochBefore), markers), kind: 'given up' },
+    ]);
+  }
+
+  /** Offsets without a patch stay damaged. Durable when the promise resolves. */
+  async replace(patches: readonly Patch[]): Promise<void> {
+    const [host, log, segment, view] = [this.#host, this.#log, this.#segment, this.#view];
+    view.assertCurrent();
+    if (segment === log.segments.active) log.roll();
+    await view.wait(() => log.syncFiles());
+    // Above the recovery point, the next start could take the remaining damage for a torn write.
+    await view.wait(() => host.checkpoints.recoveryPoints.save());
+    await view.wait(() => this.#prepareCompaction(patches));
+    // A copy that fills the disk would stop the producers at each attempt.
+    if ((host.monitor.status.freeBytes ?? segment.size) < segment.size) throw new NoSpaceError(log.directory);
+    const copy = host.health.runNow(log.directory, () => new SegmentCopy(host, log.directory, log.config, segment));
+    let synced: Promise<void> | undefined;
+    try {
+      await this.#run(this.#write(copy, patches));
+      if (segment.damage.hasUnreplayed || patches.some(({ kind }) => kind === 'equivalent')) {
+        await this.#run(this.#replay(copy.segment));
+        // Save the new state first. After the swap, a start trusts the later indexes and snapshots.
+        await view.wait(() => log.syncFiles());
+        if (log.segments.firstUnsyncedOffset !== undefined) throw new StaleViewError('the new indexes are not on disk');
+      } else {
+        const isGone = ({ firstOffset, lastOffset }: AbortedTransaction) =>
+          patches.some((patch) => patch.kind === 'given up' && includes(patch, firstOffset) && includes(patch, lastOffset));
+        copy.segment.abortedTransactions = segment.abortedTransactions.filter((transaction) => !isGone(transaction));
+      }
+      await view.wait(() => copy.finish(segment.createdMs));
+      await view.wait(() => this.#setAside(patches));
+      view.assertCurrent();
+      ({ synced } = log.replaceSegments(log.segments.view(segment.baseOffset), 1, copy.segment));
+    } finally {
+      if (synced === undefined) host.health.runNow(log.directory, () => copy.discard());
+    }
+    await synced;
+  }
+
+  /** A patch can bring old values back. The cleaner must see them before it purges their tombstones. */
+  async #prepareCompaction(patches: readonly Patch[]): Promise<void> {
+    const { compaction } = this.#log;
+    for (const { kind, startOffset, endOffset, batches } of patches) {
+      const offsets = batches.reduce((sum, { lastOffsetDelta }) => sum + lastOffsetDelta + 1, 0);
+      if (!compaction.hasGaps && offsets < endOffset - startOffset) await compaction.allowOffsetGaps();
+      if (kind === 'equivalent' && (compaction.cleanedOffset ?? 0n) > startOffset) await compaction.saveCleanedOffset(startOffset);
+    }
+  }
+
+  *#write(copy: SegmentCopy, patches: readonly Patch[]): Steps<void> {
+    const target = copy.segment;
+    const add = (bytes: Buffer) => this.#host.health.runNow(this.#log.directory, () => copy.add(bytes));
+    // Neither a segment nor the batches before a damaged range may end with an offset gap.
+    const fillUpTo = (endOffset: bigint) => {
+      for (const { buffer } of buildFiller({ startOffset: target.endOffset, endOffset }, this.#epochsAfter(target.lastEpoch))) add(buffer);
+    };
+    for (const part of this.#partsOf(this.#segment)) {
+      yield;
+      if (part instanceof RecordBatch) add(part.buffer);
+      if (part instanceof RecordBatch || part === undefined) continue;
+      const own = patches.filter(({ startOffset }) => includes(part, startOffset));
+      const pieces = [...own, ...findUncovered(part, own).map((rest) => ({ ...rest, batches: undefined }))];
+      for (const { startOffset, endOffset, batches } of pieces.sort((a, b) => Number(a.startOffset - b.startOffset))) {
+        for (const { buffer } of batches ?? []) {
+          add(buffer);
+          yield;
+        }
+        if (batches !== undefined) continue;
+        fillUpTo(startOffset);
+        const from = target.size;
+        for (const header of splitByEpoch({ startOffset, endOffset }, this.#epochsAfter(target.lastEpoch)))
+          add(buildPlaceholder({ ...header, timestamp: this.#segment.maxTimestamp }));
+        const evidence = own.length > 0 && { head: undefined, originalBytes: undefined };
+        target.damage.add({ ...part, ...evidence, startOffset, endOffset, from, to: target.size });
+        target.verifiedParts.remove(from, target.size);
+      }
+    }
+    fillUpTo(this.#segment.endOffset);
+    this.#host.health.runNow(this.#log.directory, () => copy.write());
+  }
+
+  /** Rebuilds the producer states, snapshots and transaction indexes up to the log end. The last step applies them, so no append is missed. */
+  *#replay(copy: Segment): Steps<void> {
+    const { segments } = this.#log;
+    const now = this.#host.clock.now();
+    const producers = new ProducerStates();
+    loadSnapshot(producers, segments, now, copy.baseOffset);
+    const from = producers.endOffset;
+    const replayed: { segment: Segment; snapshot: Buffer; aborted: AbortedTransaction[] }[] = [];
+    const undecided = new Map<DamagedRange, bigint>();
+    for (const segment of this.#segmentsFrom(from)) {
+      const aborted = segment.abortedTransactions.filter(({ lastOffset }) => lastOffset < from);
+      replayed.push({ segment, aborted, snapshot: encodeProducerSnapshot(producers.snapshot()) });
+      for (const part of this.#partsOf(segment === this.#segment ? copy : segment, from)) {
+        const transaction = part instanceof RecordBatch && producers.apply(part, now);
+        if (transaction) aborted.push(transaction);
+        if (part !== undefined && !(part instanceof RecordBatch)) undecided.set(part, findUndecidedOffset(part, producers.all));
+        yield;
+      }
+    }
+    for (const [range, offset] of undecided) range.undecidedFrom = offset;
+    // The damaged segment stays in use until the swap, which may fail.
+    for (const range of this.#segment.damage.all)
+      range.undecidedFrom ??= copy.damage.all.find(({ startOffset }) => includes(range, startOffset))?.undecidedFrom ?? range.startOffset;
+    producers.endOffset = segments.logEndOffset;
+    this.#host.health.runNow(this.#log.directory, () => restoreRecentBatches(producers, segments.list));
+    segments.replaceTransactionState(replayed);
+    this.#log.producers.replaceWith(producers);
+    copy.abortedTransactions = this.#segment.abortedTransactions;
+  }
+
+  *#readUpTo(range: DamagedRange): Steps<{ open: OpenTransaction[]; epochBefore: number }> {
+    const producers = new ProducerStates();
+    loadSnapshot(producers, this.#log.segments, 0, this.#segment.baseOffset);
+    let epochBefore = -1;
+    for (const part of this.#partsFrom(producers.endOffset)) {
+      if (part === range) break;
+      if (part instanceof RecordBatch) {
+        producers.apply(part, 0);
+        epochBefore = part.partitionLeaderEpoch;
+      } else if (part !== undefined) {
+        throw new KafkaError('INVALID_REQUEST', `${describeOffsets(part)} are damaged too, and come first. Run the command again`);
+      }
+      yield;
+    }
+    return { open: producers.all.filter(({ currentTxnFirstOffset }) => currentTxnFirstOffset >= 0n), epochBefore };
+  }
+
+  /** Ends each transaction that is open before a range as the transaction index says. If the index lacks the range, aborts them. */
+  *#findLostMarkers(range: DamagedRange, open: readonly OpenTransaction[]): Steps<LostMarker[]> {
+    const { segments, producers, logStartOffset } = this.#log;
+    const isKnown = range.undecidedFrom === undefined;
+    const aborted = isKnown ? segments.abortedTransactions(range.startOffset, range.startOffset) : [];
+    const affected = findAffectedTransactions(range, open);
+    const type = isKnown ? 'COMMIT' : 'ABORT';
+    const markers: LostMarker[] = [];
+    const ended: OpenTransaction[] = [];
+    for (const transaction of open) {
+      const abort = aborted.find(({ producerId }) => producerId === transaction.producerId);
+      const openFrom = producers.get(transaction.producerId)?.currentTxnFirstOffset ?? -1n;
+      const isStillOpen = isKnown && openFrom >= 0n && openFrom < range.startOffset;
+      if (abort !== undefined && includes(range, abort.lastOffset))
+        markers.push({ ...transaction, type: 'ABORT', offset: abort.lastOffset });
+      if (abort === undefined && !isStillOpen && affected.includes(transaction)) ended.push(transaction);
+    }
+    const next = yield* this.#findNextMarkers(range.endOffset, ended);
+    let offset = range.startOffset;
+    for (const transaction of ended.filter(({ producerId }) => next.get(producerId) !== type)) {
+      while (markers.some((marker) => marker.offset === offset)) offset++;
+      markers.push({ ...transaction, type, offset });
+    }
+    if (isKnown || offset < range.endOffset || range.endOffset <= logStartOffset) return markers;
+    const problem = `${describeOffsets(range)} have no room to abort the ${markers.length} transactions that may have ended there`;
+    throw new KafkaError('INVALID_REQUEST', `${problem}. Restore the topic, or delete the records before offset ${range.endOffset}`);
+  }
+
+  /** The type of the next marker of each producer, up to the next damage. */
+  *#findNextMarkers(from: bigint, transactions: readonly OpenTransaction[]): Steps<Map<bigint, LostMarker['type']>> {
+    const wanted = new Set(transactions.map(({ producerId }) => producerId));
+    const types = new Map<bigint, LostMarker['type']>();
+    for (const part of this.#partsFrom(from)) {
+      if (wanted.size === 0 || (part !== undefined && !(part instanceof RecordBatch))) break;
+      const marker = part?.isControl && readMarker(part);
+      if (marker && wanted.delete(part.producerId)) types.set(part.producerId, marker.commit ? 'COMMIT' : 'ABORT');
+      yield;
+    }
+    return types;
+  }
+
+  /** Keeps the damaged bytes, unless their original batches are back. */
+  async #setAside(patches: readonly Patch[]): Promise<void> {
+    const { location: path, damage } = this.#segment;
+    const originals = patches.filter(({ kind }) => kind === 'original');
+    const lost = damage.all.filter((range) => range.originalBytes === range.to - range.from && findUncovered(range, originals).length > 0);
+    if (lost.length === 0) return;
+    const reason = `${lost.map(describeOffsets).join(', ')} were damaged: ${lost[0]!.fault}`;
+    try {
+      const item = await this.#host.setAside.add(this.#log, reason, { ranges: lost.map(({ from, to }) => ({ path, from, to })) });
+      if (item === undefined) throw new NoSpaceError(path);
+    } catch (error) {
+      // Bytes that the disk cannot return must not prevent their repair.
+      if (error instanceof DiskError && error.path === path && !error.isTransient) return;
+      throw error instanceof KafkaError ? error : this.#host.health.handleDiskError(error, path);
+    }
+  }
+
+  /** The leader epochs of the log. Those below the log start offset are forgotten, so the epoch of the previous batch continues there. */
+  #epochsAfter(previousEpoch: number): EpochCache {
+    const { epochs } = this.#log;
+    const isComplete = epochs.epochOf(this.#segment.baseOffset) !== undefined;
+    return isComplete ? epochs : new EpochCache([{ epoch: Math.max(previousEpoch, 0), startOffset: 0n }, ...epochs.entries]);
+  }
+
+  /** Includes the segments that are rolled meanwhile. */
+  *#segmentsFrom(offset: bigint): Generator<Segment> {
+    const { segments } = this.#log;
+    for (let index = segments.list.indexOf(segments.view(offset).segments[0]!); index < segments.count; index++)
+      yield segments.list[index]!;
+  }
+
+  *#partsFrom(offset: bigint): Generator<SegmentPart> {
+    for (const segment of this.#segmentsFrom(offset)) yield* this.#partsOf(segment, offset);
+  }
+
+  *#partsOf(segment: Segment, from = segment.baseOffset): Generator<SegmentPart> {
+    for (const part of new DamageScan(segment, this.#log.damageScan).parts(segment.positionBefore(from)))
+      if (part === undefined || (part instanceof RecordBatch ? part.lastOffset >= from : part.endOffset > from)) yield part;
+  }
+
+  #run<Result>(steps: Steps<Result>): Promise<Result> {
+    return this.#view.wait(async () => this.#host.clock.scheduler.run(this.#view.guard(steps)));
+  }
+}
+
+function includes({ startOffset, endOffset }: OffsetRange, offset: bigint): boolean {
+  return startOffset <= offset && offset < endOffset;
+}
