@@ -33,7 +33,10 @@ export function findSyncedLogFiles(disk: SimulatedDisk): SyncedLogFile[] {
 function sizeBelowOffset(log: Buffer, offset: bigint): number {
   let position = 0;
   while (position + batchPrefixBytes <= log.length && log.readBigInt64BE(position) < offset) {
-    position += batchPrefixBytes + log.readInt32BE(position + 8);
+    const next = position + batchPrefixBytes + log.readUInt32BE(position + 8);
+    // An earlier flip has hit this length.
+    if (next > log.length) break;
+    position = next;
   }
-  return Math.min(position, log.length);
+  return position;
 }

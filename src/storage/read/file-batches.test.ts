@@ -83,8 +83,7 @@ test('a corrupt batch is found before it is sent from the page cache', async () 
   file.close();
   const log = (await openDirectory(world, { tailCacheBytes })).partition('orders', 0)!;
 
-  expect(await readFileRange(log, 0n, maxBytes, log.logEndOffset)).toBeUndefined();
-  expect(log.segments.damagedRanges).toHaveLength(1);
+  await expect(readFileRange(log, 0n, maxBytes, log.logEndOffset)).rejects.toThrow('is corrupt');
 });
 
 test('batches that were verified are verified again if the page cache had to read them from the disk again', async () => {

@@ -335,7 +335,7 @@ export class LogReader implements FileBatchesOwner {
       if (fault === undefined && batch.baseOffset > expectedOffset) {
         const hasNextHeader = bytes.length - next >= recordBatchHeaderSize;
         // Leave the batch to the next read, which includes the header after it.
-        if (!hasNextHeader && end > 0 && position + next < segment.size) break;
+        if (!hasNextHeader && end > 0 && position + next < (segment.damage.nextFrom(position)?.from ?? segment.size)) break;
         fault = describeOverlap(batch, expectedOffset, hasNextHeader ? baseOffsetAt(bytes, next) : view.endOffsetOf(segment));
       }
       if (fault) throw corruptSegmentError(segment, end === 0 ? wanted.fetchOffset : expectedOffset, position + end, fault);

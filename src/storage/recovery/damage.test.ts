@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { silentLogger } from '#platform';
 import { batchesIn } from '#protocol';
 import { maxWriteDelayMs } from '../disk/background-writes.ts';
-import { type LogDirectory, NoSpaceError } from '../index.ts';
+import { CorruptLogError, type LogDirectory, NoSpaceError } from '../index.ts';
 import { produce, producer } from '../journal/testing.ts';
 import { batchOf, contentOf, createLog, openDirectory, readBatches, segmentOffsetsOf, startWorld, type World } from '../testing.ts';
 
