@@ -79,6 +79,22 @@ scenario(
   },
 );
 
+scenario('a leader whose uncommitted records are damaged gives way to an eligible follower', three, async (cluster) => {
+  await cluster.createTopic('orders', { replicationFactor: 2, configs: { 'min.insync.replicas': '2' } });
+  await write(cluster, 'ab');
+  const [leader, follower] = [cluster.leaderOf('orders'), cluster.followersOf('orders')[0]!];
+  cluster.crash(follower);
+  await cluster.waitUntil(() => cluster.partitionImage('orders').isr.length === 1);
+  for (const value of 'xy') await cluster.produceOnce(leader, 'orders', value, { acks: 1 });
+  await cluster.runForMs(1500);
+  await damage(cluster, { [leader]: [2] });
+
+  cluster.start(follower);
+  await cluster.waitUntil(() => cluster.partitionImage('orders').isr.length === 2);
+
+  expect(await readValues(cluster)).toBe('ab');
+});
+
 scenario('a corrupt log that was set aside still repairs the damage of its leader', three, async (cluster) => {
   await cluster.createTopic('orders', { replicationFactor: 2, configs: { 'min.insync.replicas': '1' } });
   await write(cluster, 'abcd');

@@ -53,7 +53,7 @@ interface Search {
   bytes: number;
   /** Why a live source has not said what it has. */
   unknown?: string;
-  /** An in-sync replica without known damage whose log cannot patch this one, but can replace it. */
+  /** An eligible replica without known damage whose log cannot patch this one, but can replace it. */
   replacement?: number;
 }
 
@@ -124,8 +124,7 @@ export class RangeRepairs {
       logDirectory.damagedLogs.checkAgain(log);
       const range = log.segments.damagedRanges.find(({ startOffset }) => startOffset === request.startOffset);
       if (range?.endOffset !== request.endOffset) throw changed();
-      // All high watermarks may be stale, so accept any copy with the same leader epoch.
-      const { patches, unknown, replacement } = await this.#search(log, range, true);
+      const { patches, unknown, replacement } = await this.#search(log, range);
       if (patches.length > 0) await this.#apply(log, [range], patches);
       if (patches.length > 0 || replacement !== undefined) throw changed();
       if (unknown !== undefined) throw new KafkaError('REPLICA_NOT_AVAILABLE', unknown);
@@ -168,15 +167,14 @@ export class RangeRepairs {
     }
     const searches: Search[] = [];
     for (const range of ranges)
-      if (searches.reduce((sum, { bytes }) => sum + bytes, 0) < maxPatchBytes)
-        searches.push(await this.#search(log, range, range.endOffset <= log.highWatermark));
+      if (searches.reduce((sum, { bytes }) => sum + bytes, 0) < maxPatchBytes) searches.push(await this.#search(log, range));
     const patches = searches.flatMap((search) => search.patches);
     if (patches.length > 0) {
       await this.#apply(log, ranges, patches);
       return undefined;
     }
     const { replacement, unknown } = searches[0]!;
-    if (replacement === undefined || !this.#imageOf(log)?.isr.includes(replacement) || !log.segments.damagedRanges.includes(first))
+    if (replacement === undefined || !this.#canReplace(log, replacement) || !log.segments.damagedRanges.includes(first))
       return unknown ?? `no live replica or bucket has ${describeOffsets(first)}. If no other broker can return, run "topic recover"`;
     log.markCorrupt(new CorruptLogError(log.directory, `${first.fault}. No copy fits into this log: copying the whole log again`));
     return undefined;
@@ -190,12 +188,14 @@ export class RangeRepairs {
   }
 
   /** Asks each source for the offsets that the earlier ones lack. */
-  async #search(log: PartitionLog, range: DamagedRange, isCommitted: boolean): Promise<Search> {
+  async #search(log: PartitionLog, range: DamagedRange): Promise<Search> {
     const { nodeId, copies, image } = this.#options;
     const { topicId, partition, epochs, compaction } = log;
     const search: Search = { patches: [], bytes: 0 };
     const state = this.#imageOf(log);
     if (copies === undefined || state === undefined) return search;
+    // A leader commits all its records. Its high watermark cannot show that while the damage stops its followers.
+    const isCommitted = range.endOffset <= log.highWatermark || state.leader === nodeId;
     const missing = () => (search.bytes < maxPatchBytes ? findUncovered(range, search.patches) : []);
     const accept = (copy: Copy) => {
       const local = { epochs, hasGaps: compaction.hasGaps, purgedOffset: log.purgedTombstones.endOffset };
@@ -211,10 +211,10 @@ export class RangeRepairs {
         while (startOffset < endOffset && missing().length > 0) {
           const copy = await copies.readReplica(brokerId, { topicId, partition, startOffset, endOffset, isCommitted });
           const isFound = copy.endOffset > startOffset;
-          // A follower cannot fetch past the damage of its leader. If it is in sync, the records were never committed.
+          // A follower cannot fetch past the damage of its leader. If it is eligible, the records were never committed.
           const blocksFollower = state.leader === nodeId && copy.intactEndOffset < endOffset && log.highWatermark <= copy.intactEndOffset;
           const needsWholeLog = isFound ? !accept(copy) : blocksFollower;
-          if (needsWholeLog && copy.intactEndOffset >= 0n && state.isr.includes(brokerId)) search.replacement = brokerId;
+          if (needsWholeLog && copy.intactEndOffset >= 0n && this.#canReplace(log, brokerId)) search.replacement = brokerId;
           startOffset = isFound ? copy.endOffset : endOffset;
         }
       }
@@ -237,6 +237,14 @@ export class RangeRepairs {
     }
     if (missing().length > 0) await askBucket().catch(noteFailureOf('the bucket'));
     return search;
+  }
+
+  /** Whether a broker has all committed records, so that the partition has a leader without this log. */
+  #canReplace(log: PartitionLog, brokerId: number): boolean {
+    const { nodeId, image } = this.#options;
+    const state = this.#imageOf(log);
+    if (state === undefined || image()?.brokers.get(brokerId)?.fenced !== false) return false;
+    return state.leader === nodeId ? [...state.isr, ...state.elr].includes(brokerId) : state.leader === brokerId;
   }
 
   /** Undefined unless the log belongs to an open replica. */

@@ -16,7 +16,7 @@ export const readIntactBatches = defineApi({
   request: {
     brokerId: int32(),
     ...range(),
-    /** Whether the sender knows that the range is committed. The high watermark of the receiver may be older. */
+    /** Whether the sender leads, or knows that the range is committed. The high watermark of the receiver may be older. */
     isCommitted: bool(),
   },
   response: {
