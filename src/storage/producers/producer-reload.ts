@@ -1,7 +1,6 @@
 import { RecordBatch } from '#protocol';
 import { decodeProducerSnapshot } from '../format/producer-snapshot.ts';
 import { DamageScan, type DamageScanOptions } from '../segment/damage-scan.ts';
-import { findUndecidedOffset } from '../segment/damaged-ranges.ts';
 import type { Segments } from '../segment/segments.ts';
 import type { ProducerStates } from './producer-state.ts';
 import { restoreRecentBatches } from './recent-batches.ts';
@@ -20,7 +19,7 @@ export function reloadProducers(producers: ProducerStates, segments: Segments, n
       if (part instanceof RecordBatch) {
         if (part.baseOffset >= from) producers.apply(part, now);
       } else if (part !== undefined && part.endOffset > from) {
-        part.undecidedFrom = findUndecidedOffset(part, producers.all);
+        part.undecidedFrom = producers.skip(part);
       }
     }
   }

@@ -1,6 +1,7 @@
-import { KafkaError, type RecordBatch } from '#protocol';
+import { KafkaError, minOffset, RecordBatch } from '#protocol';
 import type { ProducerSnapshotEntry } from '../format/producer-snapshot.ts';
 import type { AbortedTransaction } from '../format/transaction-index.ts';
+import { type DamagedRange, findAffectedTransactions } from '../segment/damaged-ranges.ts';
 
 /** Number of recent batches per producer that are remembered to detect duplicates, as in Kafka. */
 const maxRecentBatches = 5;
@@ -49,6 +50,8 @@ export class ProducerStates {
   readonly #ongoing = new Map<bigint, bigint>();
   /** Transactions whose marker may still be above the high watermark. */
   #completed: CompletedTransaction[] = [];
+  /** The headers of damaged batches that the states lack. They may be wrong, so they never confirm a duplicate. */
+  #damaged: RecordBatch[] = [];
   /**
    * Offset of the producer snapshot from which the states were loaded. A snapshot contains only open transactions, so completed
    * transactions below this offset are unknown.
@@ -105,9 +108,22 @@ export class ProducerStates {
    */
   check(batch: RecordBatch, origin: AppendOrigin, transactionVersion = 0): void {
     const state = this.#producers.get(batch.producerId);
+    const followsDamage = origin === 'client' && this.#damaged.length > 0 && this.#followsDamagedBatch(batch, state);
     if (!state || origin === 'replication' || origin === 'restore') return;
     if (batch.isControl) validateMarker(batch, state, transactionVersion);
-    else validateDataBatch(batch, state, origin);
+    else validateDataBatch(batch, state, origin === 'client' && !followsDamage);
+  }
+
+  /** Like {@link apply}, for a range that cannot be read. @returns its `undecidedFrom` */
+  skip(range: DamagedRange): bigint {
+    const header = range.head && new RecordBatch(range.head);
+    const state = header && this.#producers.get(header.producerId);
+    const last = state?.producerEpoch === header?.producerEpoch ? state?.batches.at(-1) : undefined;
+    if (header?.baseSequence === (last?.lastSequence ?? noSequence) + 1) this.#damaged.push(header);
+    return findAffectedTransactions(range, this.all).reduce(
+      (first, open) => minOffset(first, open.currentTxnFirstOffset),
+      range.startOffset,
+    );
   }
 
   /** Updates the producer states after a batch was appended. @returns the aborted transaction if the batch is an abort marker */
@@ -198,6 +214,7 @@ export class ProducerStates {
     this.#producers.clear();
     this.#ongoing.clear();
     this.#completed = [];
+    this.#damaged = [];
     this.endOffset = offset;
     this.knowsTransactionsFrom = entries.some(({ coordinatorEpoch }) => coordinatorEpoch >= 0) ? offset : 0n;
     for (const entry of entries) {
@@ -219,6 +236,7 @@ export class ProducerStates {
     for (const state of other.all) this.#add(state);
     for (const [offset, producerId] of other.#ongoing) this.#ongoing.set(offset, producerId);
     this.#completed = other.#completed;
+    this.#damaged = other.#damaged;
     this.knowsTransactionsFrom = other.knowsTransactionsFrom;
   }
 
@@ -235,6 +253,18 @@ export class ProducerStates {
       const earlierBatches = batches.filter((batch) => batch.producerEpoch === state.producerEpoch && batch.lastOffset < first.lastOffset);
       state.batches = [...earlierBatches.map(({ producerEpoch: _, ...batch }) => batch), ...state.batches].slice(-maxRecentBatches);
     }
+  }
+
+  /** Whether a batch continues the sequence of a damaged one. @throws KafkaError KAFKA_STORAGE_ERROR for a retry of the damaged batch */
+  #followsDamagedBatch({ producerId, producerEpoch, baseSequence }: RecordBatch, state: ProducerState | undefined): boolean {
+    const own = this.#damaged.filter((header) => header.producerId === producerId && header.producerEpoch === producerEpoch);
+    if (own.some((header) => header.baseSequence === baseSequence))
+      throw new KafkaError(
+        'KAFKA_STORAGE_ERROR',
+        `The batch of producer ${producerId} with sequence ${baseSequence} is damaged, and not repaired yet`,
+      );
+    const lastOffset = state?.batches.at(-1)?.lastOffset ?? -1n;
+    return own.some((header) => header.baseOffset > lastOffset && header.lastSequence + 1 === baseSequence);
   }
 
   #add(state: ProducerState): ProducerState {
@@ -263,7 +293,7 @@ export class ProducerStates {
   }
 }
 
-function validateDataBatch(batch: RecordBatch, state: ProducerState, origin: AppendOrigin): void {
+function validateDataBatch(batch: RecordBatch, state: ProducerState, checksSequence: boolean): void {
   const { producerId, producerEpoch, baseSequence } = batch;
   if (producerEpoch < state.producerEpoch) {
     throw new KafkaError(
@@ -271,7 +301,7 @@ function validateDataBatch(batch: RecordBatch, state: ProducerState, origin: App
       `Epoch ${producerEpoch} of producer ${producerId} is fenced; the current epoch is ${state.producerEpoch}`,
     );
   }
-  if (origin === 'client') {
+  if (checksSequence) {
     const last = state.batches.at(-1)?.lastSequence ?? noSequence;
     const isNewProducer = state.producerEpoch === noProducerEpoch;
     const expected = producerEpoch !== state.producerEpoch || last === maximumSequence ? 0 : last + 1;

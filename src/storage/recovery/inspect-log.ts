@@ -18,7 +18,7 @@ import { isUnflushedPartition } from '../format/partition-metadata.ts';
 import { decodeProducerSnapshot, encodeProducerSnapshot, readSnapshotStamp } from '../format/producer-snapshot.ts';
 import { ProducerStates } from '../producers/producer-state.ts';
 import { DamageScan } from '../segment/damage-scan.ts';
-import { type DamagedRange, describeOffsets, findUndecidedOffset } from '../segment/damaged-ranges.ts';
+import { type DamagedRange, describeOffsets } from '../segment/damaged-ranges.ts';
 import { maxRelativeOffset, Segment, type SegmentOptions } from '../segment/segment.ts';
 import { type Finding, type FindingKind, findingRows } from './findings.ts';
 import { confirmsEpochs, confirmsLogStart, confirmsSnapshot } from './hints.ts';
@@ -382,7 +382,7 @@ class Inspection {
     if (mayBeUnflushed && hasZeroedSectors(file.readNow(range.from, Math.min(range.to - range.from, maxTornBytes)), range.from))
       return false;
     for (const { epoch, startOffset } of epochs) this.#epochs.assign(epoch, startOffset);
-    segment.addDamage({ ...range, undecidedFrom: findUndecidedOffset(range, this.#producers.all) }, this.#epochs.latestEpoch ?? -1);
+    segment.addDamage({ ...range, undecidedFrom: this.#producers.skip(range) }, this.#epochs.latestEpoch ?? -1);
     this.#add('damagedRange', file.path, `${range.fault}, so ${describeOffsets(range)} cannot be read`);
     return true;
   }

@@ -219,6 +219,20 @@ test('giving up a commit marker keeps the transaction committed, if the transact
   expect(await bench.readCommitted()).toEqual(['0:kept']);
 });
 
+test('a producer whose last batch is damaged at a start can continue, and its retry is never appended twice', async () => {
+  const at = (baseSequence: number) => batchOf(['value'], { producerId: 4n, producerEpoch: 0, baseSequence });
+  const bench = await new Bench().write([at(0), at(1)]);
+  await bench.damage(1);
+  await bench.restart('a kill');
+  const append = (sequence: number) => bench.log.append(at(sequence), { leaderEpoch: 2, origin: 'client' });
+
+  expect(() => append(1)).toThrow('is damaged');
+  expect(append(2)).toMatchObject({ firstOffset: 2n });
+  await bench.repair();
+
+  expect(append(1)).toMatchObject({ firstOffset: 1n, duplicate: true });
+});
+
 test('a salvage aborts each transaction whose marker may be lost, even if the damage has fewer offsets (S15)', async () => {
   const open = [data(3n, 'open'), data(4n, 'aborted'), data(5n, 'open')];
   const bench = await new Bench().write([...open, marker(4n, 'ABORT'), data(4n, 'next'), marker(4n, 'COMMIT'), batchOf(['last'])]);

@@ -16,7 +16,6 @@ import {
   type DamagedRange,
   describeOffsets,
   findAffectedTransactions,
-  findUndecidedOffset,
   type OffsetRange,
   type OpenTransaction,
 } from '../segment/damaged-ranges.ts';
@@ -150,7 +149,7 @@ export class SegmentRepair {
       for (const part of this.#partsOf(segment === this.#segment ? copy : segment, from)) {
         const transaction = part instanceof RecordBatch && producers.apply(part, now);
         if (transaction) aborted.push(transaction);
-        if (part !== undefined && !(part instanceof RecordBatch)) undecided.set(part, findUndecidedOffset(part, producers.all));
+        if (part !== undefined && !(part instanceof RecordBatch)) undecided.set(part, producers.skip(part));
         yield;
       }
     }

@@ -1,4 +1,4 @@
-import { buildEmptyBatch, KafkaError, minOffset, RecordBatch, recordBatchHeaderSize } from '#protocol';
+import { buildEmptyBatch, KafkaError, RecordBatch, recordBatchHeaderSize } from '#protocol';
 
 const producerIdPosition = 43;
 const recordCountPosition = 57;
@@ -106,14 +106,6 @@ export function findAffectedTransactions({ head, originalBytes }: DamagedRange, 
   // Zeros look like producer id 0, so trust the field only if the sequence after it is intact.
   const owner = open.find(fitsCrc) ?? open.find(({ producerId }) => producerId === batch.producerId && batch.baseSequence !== 0);
   return owner === undefined ? open : [owner];
-}
-
-/** The value of {@link DamagedRange.undecidedFrom} for a replay that passes over a range. */
-export function findUndecidedOffset(range: DamagedRange, producers: readonly OpenTransaction[]): bigint {
-  return findAffectedTransactions(range, producers).reduce(
-    (first, open) => minOffset(first, open.currentTxnFirstOffset),
-    range.startOffset,
-  );
 }
 
 /** Builds the header that stands for offsets which are still damaged in a rewritten segment. Its CRC is wrong, so no reader accepts it. */
