@@ -42,6 +42,16 @@ export function drawRedeployPlan(seed: number): Plan {
   };
   const redeploys = Array.from({ length: 3 + random.below(4) }, drawSteps).flat();
   const bucket = { limits, meanDelayMs: choose(1, 5), isEncrypted: random.chance(0.3), ignoresChecksums: random.chance(0.5) };
+  const drawContest = (): RedeployStep => {
+    const common = { afterMs: random.below(1500), skewMs: choose(0, 0, -20_000, 20_000) };
+    if (random.chance(0.5)) {
+      const absence = choose('pause', 'cut-before-announcement', 'cut-after-announcement');
+      return { ...common, kind: 'displace', absence, forMs: random.below(choose(1000, 6000)), restarts: random.chance(0.3) };
+    }
+    const outage = choose('none', 'all-requests', 'writes', 'large-writes', 'paused-successor');
+    return { ...common, kind: 'wait', outage, forMs: 1000 + random.below(4000), stops: choose('owner', 'owner', 'successor') };
+  };
+  if (random.chance(0.7)) redeploys.splice(random.below(redeploys.length + 1), 0, drawContest());
   const workload = { kind: 'redeploy', topics: [], clients: [], acts: [], redeploys } as const;
   return {
     seed,

@@ -1,7 +1,7 @@
 import { Broker } from '#broker';
 import { restoreDirectories, succeedOwner } from '#broker/restore/index.ts';
-import { Bucket, BucketError, DamagedBackupError, type RestorePoint } from '#bucket';
-import { type Address, ObjectStoreError, type SimulatedObjectServer, type SimulatedWorld } from '#platform';
+import { Bucket, BucketError, DamagedBackupError, type RestorePoint, RestoreSource, readAnnouncement } from '#bucket';
+import { type Address, ignoreError, ObjectStoreError, type SimulatedObjectServer, type SimulatedWorld } from '#platform';
 import { dataDirectory } from '../data-files.ts';
 import type { Configuration } from '../plan/plan.ts';
 import { brokerPort } from '../simulated-cluster.ts';
@@ -28,6 +28,10 @@ export class Deployment {
   obstacle: string | undefined;
   /** Undefined if the cluster has started empty. */
   restoredPoint: RestorePoint | undefined;
+  /** The time of the simulation at which the successor has begun to restore. */
+  claimedAtMs: number | undefined;
+  /** Why the last start on a host has failed. */
+  readonly #refusals = new Map<string, string>();
   readonly #options: DeploymentOptions;
 
   constructor(name: string, count: number, options: DeploymentOptions) {
@@ -48,11 +52,41 @@ export class Deployment {
     return this.hosts.find((host) => this.running.get(host)?.broker.backup.status !== undefined);
   }
 
+  get #targets() {
+    return this.hosts.map((host, index) => ({ id: index + 1, disk: this.#options.world.node(host).platform.disk, path: dataDirectory }));
+  }
+
+  /** What the operator reads about a broker: its last words, or its trouble and `backup status`. */
+  async readMessages(host: string): Promise<string> {
+    const { broker } = this.running.get(host) ?? {};
+    if (broker === undefined) return this.#refusals.get(host) ?? '';
+    const { status, monitor } = broker.backup;
+    return [broker.status.health().trouble, status?.problem, (await monitor.measureBacklog()).problem].filter(Boolean).join('; ');
+  }
+
+  /** Pauses all processes. @returns a function that resumes them */
+  pause(): () => void {
+    const nodes = this.hosts.map((host) => this.#options.world.node(host));
+    for (const node of nodes) node.pause();
+    return () => {
+      for (const node of nodes) node.resume();
+    };
+  }
+
+  /** The command `restore`, in place of a successor that waits. It starts no broker. */
+  async restoreByHand(access: Access): Promise<void> {
+    await this.end('kill');
+    const { platform } = this.#options.world.node(this.hosts[0]!);
+    const source = await RestoreSource.open(this.#connect(this.hosts[0]!, access), { takesLease: false });
+    const choice = { sequence: Math.min(...source.catalog.unreadable.values().map(({ sequence }) => sequence)) - 1 };
+    this.restoredPoint = (await restoreDirectories({ source, choice, platform, targets: this.#targets, count: this.hosts.length })).point;
+  }
+
   /** `--restore-if-empty`. Resolves when the brokers have started. */
   async takeOver(access: Access): Promise<void> {
     const { world, configuration } = this.#options;
     const { platform } = world.node(this.hosts[0]!);
-    const targets = this.hosts.map((host, index) => ({ id: index + 1, disk: world.node(host).platform.disk, path: dataDirectory }));
+    const targets = this.#targets;
     await succeedOwner({
       bucket: this.#connect(this.hosts[0]!, access),
       targets,
@@ -61,6 +95,7 @@ export class Deployment {
       check() {},
       onWait: (reason) => (this.obstacle = reason),
       restore: async (options) => {
+        this.claimedAtMs ??= world.nowMs;
         this.restoredPoint = (await restoreDirectories({ ...options, platform, targets, count: targets.length })).point;
       },
     });
@@ -75,6 +110,7 @@ export class Deployment {
     const refuse = (error: unknown) => {
       if (!(error instanceof BucketError)) return onError(error);
       note(`${host} refuses to run: ${error.message}`);
+      this.#refusals.set(host, error.message);
       const { processId } = world.node(host);
       // The broker is in the middle of its work.
       world.after(0, () => void (world.node(host).processId === processId && this.#kill(host)));
@@ -88,6 +124,8 @@ export class Deployment {
           )
       : undefined;
     if (found instanceof Error && !(found instanceof ObjectStoreError || found instanceof DamagedBackupError)) return refuse(found);
+    const head = found instanceof Error ? undefined : found;
+    const announcement = head ? await readAnnouncement(this.#connect(host, access), head.prefixId).catch(ignoreError) : undefined;
     note(`${host} starts`);
     const broker = await Broker.start({
       platform,
@@ -100,7 +138,7 @@ export class Deployment {
         directory: dataDirectory,
         properties: new Map(Object.entries(configuration.properties)),
       },
-      bucket: { store, key: access.key, head: found instanceof Error ? undefined : found, limits: configuration.bucket!.limits },
+      bucket: { store, key: access.key, head, announcement, limits: configuration.bucket!.limits },
       onFatal: refuse,
     });
     this.running.set(host, { broker, access });

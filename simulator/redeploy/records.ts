@@ -9,7 +9,7 @@ import { Violation } from '../violation.ts';
 import type { Access, Deployment } from './deployment.ts';
 
 const tieredTopic = 'archive';
-const topicNames = [tieredTopic, 'orders'];
+export const topicNames = [tieredTopic, 'orders'];
 const pauseMs = 150;
 
 export function topicsOf(replicationFactor: number): TopicPlan[] {
@@ -21,6 +21,8 @@ export interface Acknowledged {
   readonly topic: string;
   readonly offset: bigint;
   readonly value: string;
+  /** When the response has arrived, by the wall clock of the client. */
+  readonly timeMs: number;
 }
 
 /** Writes to both topics until the client is stopped. */
@@ -36,7 +38,7 @@ export async function writeRecords(client: SimulatedClient, onAcknowledged: (rec
     const topicData = [{ topicId: found!.topicId, partitionData: [{ index: 0, records }] }];
     const response = await client.send(leader, produce, { transactionalId: null, acks: -1, timeoutMs: 2000, topicData });
     const result = response?.responses[0]?.partitionResponses[0];
-    if (result?.errorCode === 'NONE') onAcknowledged({ topic, offset: result.baseOffset, value });
+    if (result?.errorCode === 'NONE') onAcknowledged({ topic, offset: result.baseOffset, value, timeMs: client.clock.now() });
   }
 }
 
@@ -48,12 +50,17 @@ export function findMissing(expected: readonly Acknowledged[], topic: string, ba
   return missing && `the record "${missing.value}" at offset ${missing.offset} of ${topic}`;
 }
 
-/** Reads both topics from their start. @returns the first record that the cluster does not serve */
-export async function findUnserved(client: SimulatedClient, expected: readonly Acknowledged[]): Promise<string | undefined> {
+/** Reads both topics from their start, or from the first expected record. @returns the first record that the cluster does not serve */
+export async function findUnserved(
+  client: SimulatedClient,
+  expected: readonly Acknowledged[],
+  { fromStart = true } = {},
+): Promise<string | undefined> {
   for (const topic of topicNames) {
     const { topicId, partitions: [{ leader } = { leader: undefined }] = [] } = (await client.findTopic(topic)) ?? {};
     const batches: Buffer[] = [];
-    for (let fetchOffset = 0n; leader !== undefined; ) {
+    const first = fromStart ? undefined : expected.find((record) => record.topic === topic);
+    for (let fetchOffset = first?.offset ?? 0n; leader !== undefined; ) {
       const topics = [{ topicId: topicId!, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 << 20 }] }];
       const response = await client.send(leader, fetch, { maxWaitMs: 0, minBytes: 0, maxBytes: 1 << 20, topics });
       const records = response?.responses[0]?.partitions[0]?.records;

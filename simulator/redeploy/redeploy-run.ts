@@ -5,15 +5,22 @@ import { createTopicWithRetries } from '../clients/topic-requests.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Timeline } from '../timeline.ts';
 import { Violation } from '../violation.ts';
+import { advice, outcomes } from './advice.ts';
 import { type Access, Deployment } from './deployment.ts';
-import { type Acknowledged, DropChecker, findMissing, findUnserved, snapshotOf, topicsOf, writeRecords } from './records.ts';
+import { type Acknowledged, DropChecker, findMissing, findUnserved, snapshotOf, topicNames, topicsOf, writeRecords } from './records.ts';
 import type { Ending, RedeployStep } from './steps.ts';
-import { startCondition, withMistake } from './store-faults.ts';
+import { cutOff, startCondition, startOutage, withMistake } from './store-faults.ts';
 
 const checkIntervalMs = 100;
 const recoveryTimeoutMs = 40_000;
 /** After a fault of the store, the uploader needs this long for its next attempts. */
 const aftermathMs = 4000;
+/** An owner that reaches its bucket knows of a successor after this time. */
+const announcementMs = 1200;
+/** An owner has forgotten a successor that has been gone for this time. */
+const expiryMs = 5000;
+/** Longer than any lease. */
+const longOutageMs = 3000;
 
 type StepOf<Kind> = Extract<RedeployStep, { kind: Kind }>;
 
@@ -21,12 +28,16 @@ type StepOf<Kind> = Extract<RedeployStep, { kind: Kind }>;
 interface Generation {
   readonly deployment: Deployment;
   readonly client: SimulatedClient;
+  /** How far the wall clocks of the brokers and the writer are ahead. */
+  readonly skewMs: number;
   records: Acknowledged[];
+  /** The time of the simulation at the last acknowledgement. */
+  acknowledgedAtMs: number;
 }
 
 /**
  * Runs a plan of the redeploy workload: the careless operator of a bucket. A record may get lost only with a disk whose broker has said so, or
- * was killed. In the end, the newest cluster must serve all others, and its backup must have them.
+ * was killed. In the end, the newest cluster must accept writes and serve all other records, and its backup must have them.
  */
 export class RedeployRun {
   readonly workload = { acknowledgedCount: 0, readCount: 0, counts: {} as Record<string, number> };
@@ -36,6 +47,7 @@ export class RedeployRun {
   readonly #timeline: Timeline;
   readonly #random: SeededRandom;
   readonly #generations: Generation[] = [];
+  #createdCount = 0;
   #access: Access;
   /** The time at which the store works again. */
   #healthyAtMs = Number.NEGATIVE_INFINITY;
@@ -79,7 +91,8 @@ export class RedeployRun {
   }
 
   async #operate(): Promise<void> {
-    const { deployment, client } = this.#addGeneration();
+    this.#generations.push(this.#createGeneration(0));
+    const { deployment, client } = this.#current;
     await deployment.takeOver(this.#access);
     for (const topic of topicsOf(deployment.hosts.length)) await createTopicWithRetries(client, topic);
     await this.#waitUntilBackedUp();
@@ -92,14 +105,16 @@ export class RedeployRun {
       else if (kind === 'mistake') await this.#makeMistake(step);
       else if (kind === 'revive') await this.#revive(step);
       else if (kind === 'change-key') await this.#changeKey();
-      else if (!(await this.#redeploy(step))) return;
+      else if (kind === 'wait') await this.#waitBesideOwner(step);
+      else if (kind === 'displace') await this.#displace(step);
+      else await this.#redeploy(step);
     }
     await this.#sleep(Math.max(1000, this.#healthyAtMs - this.#world.nowMs));
     await this.#checkFinalState();
   }
 
-  #addGeneration(): Generation {
-    const name = `cluster${this.#generations.length + 1}`;
+  #createGeneration(skewMs: number): Generation {
+    const name = `cluster${++this.#createdCount}`;
     const { topology, configuration } = this.#plan;
     const onError = (error: unknown) => this.recordFailure(error);
     const note = (what: string) => this.#timeline.note(what);
@@ -107,64 +122,176 @@ export class RedeployRun {
     const generation: Generation = {
       deployment,
       client: new SimulatedClient(this.#world, `${name}-writer`, deployment.addresses),
+      skewMs,
       records: [],
+      acknowledgedAtMs: 0,
     };
-    this.#generations.push(generation);
+    for (const host of [...deployment.hosts, generation.client.name]) this.#world.node(host).jumpClock(skewMs);
     writeRecords(generation.client, (record) => {
       this.workload.acknowledgedCount++;
       generation.records.push(record);
+      generation.acknowledgedAtMs = this.#world.nowMs;
     }).catch(onError);
     return generation;
   }
 
-  /** @returns false if the successor has refused a backup that really is damaged */
-  async #redeploy({ ending, overlapMs }: StepOf<'redeploy'>): Promise<boolean> {
+  async #redeploy({ ending, overlapMs }: StepOf<'redeploy'>): Promise<void> {
     const old = this.#current;
     // Just after a restart, the prefix is still released, and a successor may take it.
     const isReleased = (await snapshotOf(this.#access, this.#platform).loadCatalog()).head?.isReleased;
     const wasHealthy = this.#isHealthy && this.#isBackedUp(old.deployment) && !isReleased;
     const endOld = () => this.#end(old.deployment, ending, wasHealthy);
     const ended = overlapMs === null ? Promise.resolve(await endOld()) : this.#sleep(overlapMs).then(endOld);
-    const next = this.#addGeneration();
-    let isStarted = false;
-    const start = async () => {
-      while (!isStarted) isStarted = await next.deployment.takeOver(this.#access).then(() => true, this.#waitForRetry);
-    };
-    start().catch((error: unknown) => this.recordFailure(error));
+    const next = this.#startSuccessor(0);
     const isClean = await ended;
-    const endedAtMs = this.#world.nowMs;
     old.client.stop();
-    const isDamaged = async () => (await snapshotOf(this.#access, this.#platform).loadCatalog()).unknownSequence > 0;
-    const describe = () => `the successor does not start: ${next.deployment.obstacle}`;
-    await this.#waitUntil(
-      'B9',
-      describe,
-      async () =>
-        next.deployment.isReady || (this.#isHealthy && !isStarted && (await isDamaged()) && this.#world.nowMs > endedAtMs + 10_000),
-    );
-    if (!isStarted) {
-      this.#note('runs that end with a damaged entry');
-      return false;
-    }
-    const { restoredPoint } = next.deployment;
-    if (wasHealthy && ending !== 'kill' && !restoredPoint?.isFinal) throw new Violation('B13', 'a clean stop has not released the prefix');
-    const ends = new Map(restoredPoint?.partitions().map(({ topic, endOffset }) => [topic, endOffset]));
-    const kept = old.records.filter(({ topic, offset }) => offset < (ends.get(topic) ?? 0n));
-    const lost = old.records.find((record) => !kept.includes(record));
-    if (lost !== undefined && isClean)
-      throw new Violation('B13', `all brokers have stopped cleanly, but their successor lacks offset ${lost.offset} of ${lost.topic}`);
-    if (lost !== undefined) this.#note('redeploys that leave records on the old disks');
-    next.records.unshift(...kept);
-    return true;
+    await this.#finishRedeploy(next, ending, isClean);
+    if (wasHealthy && ending !== 'kill' && !next.deployment.restoredPoint?.isFinal)
+      throw new Violation('B13', 'a clean stop has not released the prefix');
   }
 
-  /** An orchestrator starts a command again that has failed. */
-  readonly #waitForRetry = async (error: unknown): Promise<false> => {
-    if (!(error instanceof ObjectStoreError || error instanceof BucketError)) throw error;
-    this.#current.deployment.obstacle = error.message;
+  /** The disks of a killed cluster count as lost. A broker that exits with an error has reported its records. */
+  async #finishRedeploy(next: Generation, ending: Ending, isClean: boolean): Promise<void> {
+    await this.#waitForSuccessor(next);
+    const [lost] = this.#switchTo(next);
+    if (lost === undefined) return;
+    if (isClean)
+      throw new Violation('B13', `all brokers have stopped cleanly, but their successor lacks offset ${lost.offset} of ${lost.topic}`);
+    this.#noteOutcome(ending === 'kill' ? 'noDisk' : 'setAside');
+  }
+
+  /** Starts brokers with `--restore-if-empty`. An orchestrator starts a command again that has failed. */
+  #startSuccessor(skewMs: number): Generation {
+    const next = this.#createGeneration(this.#current.skewMs + skewMs);
+    const { deployment } = next;
+    const start = (): Promise<void> =>
+      deployment.takeOver(this.#access).catch((error: unknown) => {
+        if (!(error instanceof ObjectStoreError || error instanceof BucketError)) return this.recordFailure(error);
+        deployment.obstacle = error.message;
+        this.#world.node(deployment.hosts[0]!).platform.clock.after(500, () => void start());
+      });
+    void start();
+    return next;
+  }
+
+  /** Only a backup that really is damaged may need the operator. */
+  async #waitForSuccessor({ deployment }: Generation): Promise<void> {
+    const helpAtMs = this.#world.nowMs + 10_000;
+    const needsHelp = async () =>
+      this.#isHealthy &&
+      this.#world.nowMs > helpAtMs &&
+      advice.restoreByHand.test(deployment.obstacle ?? '') &&
+      (await snapshotOf(this.#access, this.#platform).loadCatalog()).unknownSequence > 0;
+    const describe = () => `the successor does not start: ${deployment.obstacle}`;
+    await this.#waitUntil('C7', describe, async () => deployment.isReady || (deployment.running.size === 0 && needsHelp()));
+    if (deployment.running.size > 0) return;
+    this.#noteOutcome('operator');
+    this.#note('restores by hand');
+    await deployment.restoreByHand(this.#access);
+    await this.#start(deployment, deployment.hosts);
+    await this.#waitUntil(
+      'B9',
+      () => 'the restored cluster has no backup',
+      async () => deployment.running.values().some(({ broker }) => broker.backup.status?.latestPointMs !== undefined),
+    );
+  }
+
+  /** Makes a successor the current cluster. The operator works on its hosts, and so has its clock. @returns the records that it lacks */
+  #switchTo(next: Generation): Acknowledged[] {
+    const old = this.#current;
+    const ends = new Map(next.deployment.restoredPoint?.partitions().map(({ topic, endOffset }) => [topic, endOffset]));
+    const isKept = ({ topic, offset }: Acknowledged) => offset < (ends.get(topic) ?? 0n);
+    next.records.unshift(...old.records.filter(isKept));
+    this.#generations.push(next);
+    this.#world.node('operator').jumpClock(next.skewMs - old.skewMs);
+    return old.records.filter((record) => !isKept(record));
+  }
+
+  async #waitBesideOwner({ outage, forMs, skewMs, stops }: StepOf<'wait'>): Promise<void> {
+    if (!(await this.#settle())) return;
+    const old = this.#current;
+    const next = this.#startSuccessor(skewMs);
+    await this.#sleep(announcementMs);
+    const endOutage = startOutage(this.#access.server, outage, old.deployment, next.deployment);
+    await this.#sleep(forMs);
+    endOutage();
+    await this.#sleep(announcementMs);
+    if (next.deployment.claimedAtMs !== undefined)
+      throw new Violation('B16', 'a successor has displaced an owner that could not write either, or was not silent');
+    await this.#waitUntilWritable('after an outage beside a successor');
+    if (stops === 'owner') {
+      await this.#end(old.deployment, 'clean-stop', true);
+      old.client.stop();
+      return this.#finishRedeploy(next, 'clean-stop', true);
+    }
+    next.client.stop();
+    await next.deployment.end('kill');
+    await this.#sleep(expiryMs);
+    const reconnect = cutOff(this.#access.server, old.deployment.hosts);
+    // The check after this pause fails.
+    const resume = this.#random.chance(0.5) ? old.deployment.pause() : undefined;
+    await this.#sleep(longOutageMs);
+    resume?.();
+    await this.#waitUntilWritable('during an outage without a successor');
+    reconnect();
+    await this.#waitUntilBackedUp();
+  }
+
+  async #displace({ absence, forMs, skewMs, restarts }: StepOf<'displace'>): Promise<void> {
+    if (!(await this.#settle())) return;
+    const old = this.#current;
+    const { deployment, client } = old;
+    const next = this.#startSuccessor(skewMs);
+    if (absence === 'cut-after-announcement') await this.#sleep(announcementMs);
+    const endAbsence = absence === 'pause' ? deployment.pause() : cutOff(this.#access.server, deployment.hosts);
+    if (restarts && absence !== 'pause') await this.#restart({ ending: 'kill', isAll: true });
+    await this.#waitForSuccessor(next);
+    await this.#sleep(forMs);
+    endAbsence();
+    const isDisplaced = async () => deployment.running.values().every(({ broker }) => broker.backup.displacement !== undefined);
+    await this.#waitUntil('B17', () => 'an owner does not notice that it is displaced', isDisplaced);
+    client.stop();
     await this.#sleep(500);
-    return false;
-  };
+    if (old.acknowledgedAtMs > next.deployment.claimedAtMs!) {
+      if (absence !== 'cut-before-announcement')
+        throw new Violation('B17', `an owner has acknowledged a record after the take-over (${absence})`);
+      this.#noteOutcome('cutOff');
+    }
+    const lost = this.#switchTo(next);
+    if (lost.length > 0) await this.#rescue(old, lost);
+    await deployment.end('kill');
+  }
+
+  /** A displaced cluster must report the records that its successor lacks, and serve them. */
+  async #rescue({ deployment, client }: Generation, lost: readonly Acknowledged[]): Promise<void> {
+    const messages = await deployment.readMessages(deployment.hosts[0]!);
+    const report = advice.rescueRecords.exec(messages);
+    if (report === null || lost[0]!.timeMs < Date.parse(report.groups!['time'] ?? ''))
+      throw new Violation('C4', `a displaced cluster does not report the record "${lost[0]!.value}": ${messages}`);
+    let missing: string | undefined;
+    const isServed = async () => (missing = await findUnserved(client, lost, { fromStart: false })) === undefined;
+    await this.#waitUntil('C3', () => `a displaced cluster does not serve ${missing}`, isServed);
+    this.#noteOutcome('setAside');
+  }
+
+  /** Waits until earlier faults have no more effect. @returns false if they have damaged the backup for good */
+  async #settle(): Promise<boolean> {
+    await this.#sleep(Math.max(0, this.#healthyAtMs + aftermathMs - this.#world.nowMs));
+    await this.#waitUntilBackedUp();
+    return this.#isBackedUp(this.#current.deployment);
+  }
+
+  #waitUntilWritable(when: string): Promise<void> {
+    const { records } = this.#current;
+    // The next response can be for an earlier write.
+    const from = records.length + 1;
+    const findStuck = () => topicNames.find((name) => !records.slice(from).some(({ topic }) => topic === name));
+    return this.#waitUntil(
+      'C7',
+      () => `${findStuck()} accepts no writes ${when}`,
+      async () => findStuck() === undefined,
+    );
+  }
 
   async #end(deployment: Deployment, ending: Ending, mustSucceed: boolean): Promise<boolean> {
     const isClean = await deployment.end(ending);
@@ -173,7 +300,7 @@ export class RedeployRun {
     return isClean;
   }
 
-  async #restart({ ending, isAll }: StepOf<'restart'>): Promise<void> {
+  async #restart({ ending, isAll }: Pick<StepOf<'restart'>, 'ending' | 'isAll'>): Promise<void> {
     const { deployment } = this.#current;
     const hosts = isAll ? deployment.hosts : [deployment.controller ?? deployment.hosts[0]!];
     await deployment.end(ending, hosts);
@@ -189,7 +316,7 @@ export class RedeployRun {
     await this.#waitUntil('L1', () => 'the brokers do not get ready', isReady);
   }
 
-  /** Without tiered records, another bucket would be no mistake. */
+  /** Without tiered records, another bucket would be no mistake. A broker that refuses to run must name the correction. */
   async #makeMistake({ mistake, forMs }: StepOf<'mistake'>): Promise<void> {
     const { deployment } = this.#current;
     const host = deployment.hosts[this.#random.below(deployment.hosts.length)]!;
@@ -199,6 +326,9 @@ export class RedeployRun {
       readsHead: mistake !== 'unshared-path' && this.#isHealthy,
     });
     await this.#sleep(forMs);
+    const messages = await deployment.readMessages(host);
+    if (advice.correctFlags.test(messages)) this.#noteOutcome('operator');
+    else if (!deployment.running.has(host)) throw new Violation('C7', `${host} refuses to run, and does not say what to do: ${messages}`);
     await deployment.end('kill', [host]);
     await this.#start(deployment, [host]);
   }
@@ -241,11 +371,12 @@ export class RedeployRun {
 
   async #checkFinalState(): Promise<void> {
     const { client, records } = this.#current;
+    await this.#waitUntilWritable('after all faults');
     client.stop();
     await this.#sleep(500);
     let missing: string | undefined;
     const isServed = async () => (missing = await findUnserved(client, records)) === undefined;
-    await this.#waitUntil('C4', () => `the cluster does not serve ${missing}`, isServed);
+    await this.#waitUntil('C7', () => `the cluster does not serve ${missing}`, isServed);
     await this.#waitUntilBackedUp();
     const source = await RestoreSource.open(snapshotOf(this.#access, this.#platform), { takesLease: false });
     const point = await source.findPoint();
@@ -288,6 +419,10 @@ export class RedeployRun {
 
   #sleep(ms: number): Promise<void> {
     return sleep(this.#platform.clock, ms);
+  }
+
+  #noteOutcome(outcome: keyof typeof outcomes): void {
+    if (!(outcomes[outcome] in this.workload.counts)) this.#note(outcomes[outcome]);
   }
 
   #note(kind: string, details?: string): void {

@@ -1,6 +1,6 @@
 import { type SeededRandom, SimulatedObjectServer, type SimulatedWorld } from '#platform';
-import type { Access } from './deployment.ts';
-import type { Mistake, StoreCondition } from './steps.ts';
+import type { Access, Deployment } from './deployment.ts';
+import type { Mistake, Outage, StoreCondition } from './steps.ts';
 
 /** Puts a server into a condition. @returns a function that ends it */
 export function startCondition(server: SimulatedObjectServer, condition: StoreCondition, random: SeededRandom): () => void {
@@ -20,6 +20,23 @@ export function startCondition(server: SimulatedObjectServer, condition: StoreCo
   }[condition];
   Object.assign(server, faulty);
   return () => void Object.assign(server, healthy);
+}
+
+/** Makes a server unreachable from some hosts. @returns a function that ends the cut */
+export function cutOff(server: SimulatedObjectServer, hosts: readonly string[]): () => void {
+  for (const host of hosts) server.unreachableFrom.add(host);
+  return () => server.unreachableFrom.clear();
+}
+
+/** @returns a function that ends the outage */
+export function startOutage(server: SimulatedObjectServer, outage: Outage, owner: Deployment, successor: Deployment): () => void {
+  if (outage === 'all-requests') return cutOff(server, [...owner.hosts, ...successor.hosts]);
+  const resume = outage === 'paused-successor' ? successor.pause() : undefined;
+  if (outage !== 'none') server.unwritablePrefix = outage === 'large-writes' ? 'packs/' : '';
+  return () => {
+    server.unwritablePrefix = undefined;
+    resume?.();
+  };
 }
 
 /** The bucket and the key of a broker after a mistake. */

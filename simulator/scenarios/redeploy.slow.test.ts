@@ -16,6 +16,8 @@ const stories: Readonly<Record<string, readonly RedeployStep[]>> = {
   'the brokers stop one by one, while their successors wait': [redeploy('one-by-one', 4000)],
   'the old brokers return after a take-over': [redeploy('kill'), { afterMs, kind: 'revive', forMs: 3000 }],
   'the bucket is full during a redeploy': [{ afterMs, kind: 'store', condition: 'full', forMs: 8000 }, redeploy('clean-stop')],
+  'the bucket is down while a successor waits': [{ afterMs, kind: 'wait', outage: 'writes', forMs: 3000, skewMs: 20_000, stops: 'owner' }],
+  'a paused owner is displaced': [{ afterMs, kind: 'displace', absence: 'pause', forMs: 0, skewMs: 0, restarts: false }],
   'the key changes': [{ afterMs, kind: 'change-key' }, redeploy('clean-stop')],
   'a broker has a copy of the bucket': [{ afterMs, kind: 'mistake', mistake: 'old-copy', forMs: 3000 }],
 };

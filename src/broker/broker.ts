@@ -195,7 +195,7 @@ export class Broker {
         },
         raiseStart: (request, timeoutMs) => sendTieredStart(channel, { ...request, brokerId: nodeId }, timeoutMs),
       },
-      explainReadOnly: options.bucket && ((partition) => backup.explainReadOnly(partition)),
+      explainReadOnly: options.bucket && ((partition, step) => backup.explainReadOnly(partition, step)),
       brokerEpoch: () => this.#membership.brokerEpoch,
       hasBrokerSession: () => this.#membership.lifecycle.hasBrokerSession,
       isCurrentIncarnation: (applied) => this.#membership.isRegisteredIn(applied),

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { MemoryObjectStore } from '#platform';
 import { batchesIn } from '#protocol';
+import { readAnnouncement, writeAnnouncement } from './announcement.ts';
 import { Bucket } from './bucket.ts';
 import { copyBackup } from './copy.ts';
 import { RestoreSource } from './restore-source.ts';
@@ -65,6 +66,21 @@ test('the copy of a running cluster has no entry, and the second run writes only
       .filter((name) => name.startsWith('packs/'))
       .toArray(),
   ).toHaveLength(first.size + 1);
+});
+
+test('sweeps, copies and verification ignore the announcement of a successor', async () => {
+  const backup = new TestBackup({ sweepIntervalMs: 500 });
+  await backup.write('a');
+  const { prefixId } = backup.cluster.stored!;
+  await writeAnnouncement(backup.bucket, prefixId);
+  await backup.write('bc');
+  await stop(backup);
+  const { target, copy } = copier(backup, newKey);
+
+  expect(await copy()).toBe(true);
+
+  expect([backup.list('successors').length, await readAnnouncement(target, prefixId)]).toEqual([1, undefined]);
+  expect((await backup.world.finish(new Verification(await backup.open()).run())).damage).toEqual([]);
 });
 
 test('a prefix with another backup is refused', async () => {

@@ -3,7 +3,7 @@ import type { Bucket } from './bucket.ts';
 import { BucketError, DamagedBackupError } from './errors.ts';
 import type { Entry, Extent } from './format.ts';
 import { folders, numberOf, packName } from './names.ts';
-import { Silence } from './ownership.ts';
+import { takeOverDelayMs } from './ownership.ts';
 import type { RestoreSource } from './restore-source.ts';
 
 /** Each running copy holds one pack in memory twice. */
@@ -34,7 +34,8 @@ export async function copyBackup(source: RestoreSource, target: Bucket, { signal
     entry.prefixId === head.prefixId && entry.sequence === head.sequence && entry.writtenAtMs === head.writtenAtMs;
   if (copied !== undefined && !isSame(copied)) throw new BucketError(`${target.store.location} has another backup. Use an empty prefix`);
   await target.probe();
-  const hasStopped = new Silence(bucket.clock).remainingMs(catalog) === 0;
+  // The wall clock is enough here, because a copy displaces nobody.
+  const hasStopped = head.isReleased || bucket.clock.now() - head.writtenAtMs >= takeOverDelayMs(head);
 
   const whole = catalog.toEntry();
   const existing = new Set(await Array.fromAsync(target.store.list(folders.packs), ({ name }) => name));

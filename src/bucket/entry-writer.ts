@@ -79,9 +79,10 @@ export class EntryWriter {
   /**
    * Writes the packs, then the entry, and applies it to the catalog.
    * @param problems with a list, the entry contains the offsets of all open logs. With an empty one, it is a restore point
+   * @returns when the write of the entry has started, by `Clock.elapsed`
    * @throws EntryConflictError, ObjectStoreError
    */
-  async commit(context: EntryContext, problems?: readonly string[]): Promise<void> {
+  async commit(context: EntryContext, problems?: readonly string[]): Promise<number> {
     const { sequence } = this;
     const catalog = this.#catalog;
     const { retentionNowMs, ...head } = context;
@@ -107,8 +108,10 @@ export class EntryWriter {
       logs: [...this.#logs.values()],
       extents,
     };
+    const startedAt = this.#bucket.clock.elapsed();
     if (!(await this.#bucket.writeEntry(entry))) throw new EntryConflictError(`entry ${sequence} already exists`);
     await this.#bucket.clock.scheduler.run(catalog.apply(entry));
+    return startedAt;
   }
 
   #openLogs(): LogHeader[] {

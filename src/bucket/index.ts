@@ -1,4 +1,5 @@
 /** Continuous backup to a bucket, and reading it back. See docs/internals/bucket.md. */
+export { deleteAnnouncement, readAnnouncement, writeAnnouncement } from './announcement.ts';
 export { Bucket, type BucketAccess, returnDamage } from './bucket.ts';
 export { Catalog, extentIndexOf, findHole, partitionKey, type StoredLog } from './catalog.ts';
 export { emptyClaimBase, renewClaim, writeClaim } from './claim.ts';
@@ -9,7 +10,16 @@ export { decodeBucketKey, minKeyBytes } from './key.ts';
 export { type BucketLimits, defaultBucketLimits } from './limits.ts';
 export { bytesOf } from './merging.ts';
 export { type BackupOverview, readOverview } from './overview.ts';
-export { describeWriter, explainOtherPrefix, isTakenOver, Silence, takeOverDelayMs, takeOverToken } from './ownership.ts';
+export {
+  describeWriter,
+  explainOtherPrefix,
+  isTakenOver,
+  OwnerLease,
+  type OwnerState,
+  SuccessorWait,
+  takeOverDelayMs,
+  takeOverToken,
+} from './ownership.ts';
 export { RangeReader } from './range-reader.ts';
 export {
   DamagedPointError,

@@ -1,4 +1,4 @@
-/** The names of the objects in a bucket; see docs/internals/bucket.md. No name is ever used for two different contents. */
+/** The names of the objects in a bucket; see docs/internals/bucket.md. Only the name of an announcement is used for different contents. */
 
 export const folders = { entries: 'entries/', catalogs: 'catalogs/', packs: 'packs/', leases: 'leases/', probes: 'probes/' } as const;
 
@@ -24,6 +24,11 @@ export function packName(sequence: number, unique: Buffer): string {
 /** The name of an object that a sweep deletes if its writer does not. @param expiresAtMs wall-clock time */
 export function expiringName(folder: 'leases' | 'probes', expiresAtMs: number, unique: Buffer): string {
   return `${folders[folder]}${Math.ceil(expiresAtMs)}-${unique.toString('hex')}`;
+}
+
+/** The name is fixed, so that an owner needs no listing. It has the id of the prefix, so that no other cluster takes it for its own. */
+export function announcementName(prefixId: string): string {
+  return `successors/of-${Buffer.from(prefixId).toString('hex')}`;
 }
 
 /** The sequence number of a pack, or the expiry of a lease or a probe; undefined for an object that another program has written. */

@@ -1,5 +1,4 @@
 /** Decides which cluster may write to a prefix. The conditional write of each entry then excludes a second writer. */
-import type { Clock } from '#platform';
 import type { Bucket } from './bucket.ts';
 import type { Catalog } from './catalog.ts';
 import { BucketError } from './errors.ts';
@@ -9,6 +8,16 @@ import { findTieredTopics } from './tiering.ts';
 
 /** An idle cluster writes an entry once per idle interval. Another cluster may take over after this many missed entries. */
 const silentIntervals = 2.5;
+/** A lease ends earlier. The margin covers clock rates that differ, and responses on their way. */
+const leaseIntervals = 2;
+const announcementsPerInterval = 4;
+/** An owner looks for a successor this often. While it knows of one, it also renews its lease this often. */
+const checksPerInterval = 2;
+/** A process counts as paused after one idle interval, but never after less than this. The time of a successor includes its requests. */
+const minPauseMs = { owner: 1200, successor: 2000 };
+/** A check of the bucket has failed if no attempt has succeeded within this time. */
+const checkTimeoutMs = 5000;
+const never = Number.NEGATIVE_INFINITY;
 const maxTokens = 20;
 
 /** A claim has this in place of a cluster id, because its cluster does not exist yet. */
@@ -20,6 +29,11 @@ export class OwnerAliveError extends BucketError {}
 /** How long the owner must be silent before another cluster continues its backup. */
 export function takeOverDelayMs({ idleIntervalMs }: Pick<EntryHead, 'idleIntervalMs'>): number {
   return silentIntervals * idleIntervalMs;
+}
+
+/** How long no successor can take over, from the start of the write of this entry. */
+export function leaseMsOf({ idleIntervalMs, isReleased }: Pick<EntryHead, 'idleIntervalMs' | 'isReleased'>): number {
+  return isReleased ? 0 : leaseIntervals * idleIntervalMs;
 }
 
 /** The value of `bucket.take.over` that lets another cluster continue after this entry, and after no other one. */
@@ -47,26 +61,182 @@ export function explainOtherPrefix(location: string, topics: readonly string[], 
   );
 }
 
-/** Measures how long the newest entry of a prefix stays the same. */
-export class Silence {
-  readonly #clock: Clock;
-  #seen = { sequence: -1, at: 0 };
+/** What a {@link Catalog} knows about the newest entry. */
+interface Newest {
+  readonly head: Pick<EntryHead, 'sequence' | 'isReleased' | 'idleIntervalMs'> | undefined;
+  readonly unknownSequence: number;
+}
 
-  constructor(clock: Clock) {
-    this.#clock = clock;
-  }
+/** Measures how long the newest entry of a prefix stays the same. It uses only monotonic time, because wall clocks differ. */
+export class Silence {
+  #seen = { sequence: -1, at: 0 };
 
   /**
    * The time until the writer of the newest entry counts as gone; 0 if it does, or if it has released the prefix.
-   * An entry that cannot be read may be from anybody, and from just now.
+   * An entry that cannot be read may be from anybody.
    */
-  remainingMs({ head, unknownSequence }: Catalog): number {
+  remainingMs(now: number, { head, unknownSequence }: Newest): number {
     const sequence = Math.max(head?.sequence ?? 0, unknownSequence);
-    const isKnown = sequence === head?.sequence;
-    if (head === undefined || (isKnown && head.isReleased)) return 0;
-    const now = this.#clock.monotonic();
+    if (head === undefined || (sequence === head.sequence && head.isReleased)) return 0;
     if (this.#seen.sequence !== sequence) this.#seen = { sequence, at: now };
-    return Math.max(0, takeOverDelayMs(head) - Math.max(now - this.#seen.at, isKnown ? this.#clock.now() - head.writtenAtMs : 0));
+    return Math.max(0, takeOverDelayMs(head) - (now - this.#seen.at));
+  }
+}
+
+/**
+ * The wait of a successor. Silence counts only while the successor keeps writing its announcement. These writes show that the owner could
+ * have written too, and could know of the successor. Times are monotonic.
+ */
+export class SuccessorWait {
+  /** Undefined while no silence counts. */
+  #silence: Silence | undefined;
+  #announcedAt = never;
+
+  isAnnouncementDue(now: number, idleIntervalMs: number): boolean {
+    return this.#silence === undefined || now - this.#announcedAt >= idleIntervalMs / announcementsPerInterval;
+  }
+
+  /** Call it when a write of the announcement has succeeded. */
+  recordAnnouncement(now: number, idleIntervalMs: number): void {
+    this.#noticePause(now, idleIntervalMs);
+    this.#silence ??= new Silence();
+    this.#announcedAt = now;
+  }
+
+  /** Call it when a request has failed. */
+  restart(): void {
+    this.#silence = undefined;
+  }
+
+  /** See {@link Silence.remainingMs}. */
+  remainingMs(now: number, newest: Newest): number {
+    this.#noticePause(now, newest.head?.idleIntervalMs ?? 0);
+    return (this.#silence ?? new Silence()).remainingMs(now, newest);
+  }
+
+  /** A pause of this process, or a request that hangs, can hide an outage. */
+  #noticePause(now: number, idleIntervalMs: number): void {
+    if (now - this.#announcedAt > Math.max(idleIntervalMs, minPauseMs.successor)) this.restart();
+  }
+}
+
+/**
+ * Whether a broker may acknowledge records. It may in the first two states.
+ * - `uncontested`: no successor is known, so the lease does not matter.
+ * - `contested`: a successor is known, but cannot take over before the lease ends.
+ * - `lapsed`: a successor is known, and the lease has ended. The next entry renews it.
+ * - `checking`: the broker was paused, and may have missed a successor.
+ * - `displaced`: a successor has taken over.
+ */
+export type OwnerState = 'uncontested' | 'contested' | 'lapsed' | 'checking' | 'displaced';
+
+type RecordedState = Extract<OwnerState, 'uncontested' | 'contested' | 'displaced'>;
+
+/**
+ * Decides the {@link OwnerState} of one broker. Times are monotonic. The shell calls {@link state} several times per idle interval, so a
+ * longer gap is a pause. A *sign* of a successor is the content of its announcement, or the token of its entry.
+ */
+export class OwnerLease {
+  #idleIntervalMs: number;
+  #recorded: RecordedState = 'uncontested';
+  #endsAt = never;
+  #lastSign: string | undefined;
+  /** Since when the bucket has worked without a new sign; undefined unless this broker expects a successor. */
+  #quietSince: number | undefined;
+  #awakeAt: number;
+  /** The latest attempt to check the bucket. */
+  #attempt = { startedAt: never, isRunning: false };
+  /** A check that no attempt has completed yet. */
+  #openCheck: { readonly since: number; readonly isAfterPause: boolean } | undefined;
+
+  /** @param sign from before the start */
+  constructor(now: number, idleIntervalMs: number, sign?: string) {
+    this.#idleIntervalMs = idleIntervalMs;
+    this.#awakeAt = now;
+    this.#lastSign = sign;
+    if (sign !== undefined) this.#quietSince = now;
+  }
+
+  /** What the metadata log should say. */
+  get expectsSuccessor(): boolean {
+    return this.#quietSince !== undefined;
+  }
+
+  state(now: number): OwnerState {
+    this.#noticePause(now);
+    if (this.#recorded === 'displaced') return 'displaced';
+    if (this.#recorded === 'contested' || this.expectsSuccessor) return now < this.#endsAt ? 'contested' : 'lapsed';
+    return this.#openCheck?.isAfterPause && !this.isBlind(now) ? 'checking' : 'uncontested';
+  }
+
+  /** Whether the check of the bucket has failed, and no later attempt has succeeded. */
+  isBlind(now: number): boolean {
+    return this.#openCheck !== undefined && now - this.#openCheck.since >= checkTimeoutMs;
+  }
+
+  remainingMs(now: number): number {
+    return Math.max(0, this.#endsAt - now);
+  }
+
+  /** Whether the uploader should write an entry now, even without changes. */
+  isRenewalDue(now: number): boolean {
+    return this.expectsSuccessor && this.remainingMs(now) <= (leaseIntervals - 1 / checksPerInterval) * this.#idleIntervalMs;
+  }
+
+  /** Applies the metadata. */
+  configure(now: number, recorded: RecordedState, idleIntervalMs: number): void {
+    if (recorded === 'contested' && this.#recorded !== 'contested') this.#quietSince = now;
+    // The successor no longer waits. If this cluster gets a prefix again, it starts without one.
+    if (recorded === 'displaced') this.#quietSince = undefined;
+    this.#recorded = recorded;
+    this.#idleIntervalMs = idleIntervalMs;
+  }
+
+  /** @param endsAt the start of the last successful write, plus {@link leaseMsOf} its entry */
+  renew(now: number, endsAt: number): void {
+    // The successor may have been unable to write too.
+    if (now >= this.#endsAt && this.expectsSuccessor) this.#quietSince = now;
+    this.#endsAt = endsAt;
+  }
+
+  /**
+   * Starts an attempt to check the bucket, if one is due. End it with {@link finishCheck} or {@link failCheck}.
+   * @returns `thorough` after a pause or a failure. A successor may have taken over by then, which only the newest entry shows
+   */
+  startCheck(now: number): 'routine' | 'thorough' | undefined {
+    const { startedAt, isRunning } = this.#attempt;
+    const isRoutine = this.#openCheck === undefined;
+    if (isRunning || (isRoutine && now - startedAt < this.#idleIntervalMs / checksPerInterval)) return undefined;
+    this.#attempt = { startedAt: now, isRunning: true };
+    this.#openCheck ??= { since: now, isAfterPause: false };
+    return isRoutine ? 'routine' : 'thorough';
+  }
+
+  finishCheck(now: number, startedAt: number, sign: string | undefined): void {
+    this.#noticePause(now);
+    if (startedAt !== this.#attempt.startedAt) return;
+    this.#attempt.isRunning = false;
+    this.#openCheck = undefined;
+    if (sign !== undefined && sign !== this.#lastSign) [this.#lastSign, this.#quietSince] = [sign, now];
+    const quietMs = startedAt - (this.#quietSince ?? now);
+    if (now < this.#endsAt && quietMs >= silentIntervals * this.#pauseMs) this.#quietSince = undefined;
+  }
+
+  failCheck(startedAt: number): void {
+    if (startedAt === this.#attempt.startedAt) this.#attempt.isRunning = false;
+  }
+
+  get #pauseMs(): number {
+    return Math.max(this.#idleIntervalMs, minPauseMs.owner);
+  }
+
+  /** A pause also voids the running attempt, because its response can be from before. */
+  #noticePause(now: number): void {
+    if (now - this.#awakeAt > this.#pauseMs) {
+      this.#openCheck = { since: now, isAfterPause: true };
+      this.#attempt = { startedAt: never, isRunning: false };
+    }
+    this.#awakeAt = now;
   }
 }
 
@@ -77,7 +247,7 @@ export class Silence {
 export class Tenure {
   readonly #bucket: Bucket;
   readonly #source: BackupSource;
-  readonly #silence: Silence;
+  readonly #silence = new Silence();
   readonly #token: string;
   readonly #newPrefixId: string;
   #isConfirmed = false;
@@ -85,7 +255,6 @@ export class Tenure {
   constructor(bucket: Bucket, source: BackupSource) {
     this.#bucket = bucket;
     this.#source = source;
-    this.#silence = new Silence(bucket.clock);
     this.#token = bucket.random.uuid();
     this.#newPrefixId = bucket.random.uuid();
   }
@@ -93,13 +262,14 @@ export class Tenure {
   /**
    * Checks that this cluster may write the next entry. If another one has taken over, the metadata log says so afterwards.
    * @param takeOver the value of `bucket.take.over`
+   * @param backedUpAtMs see {@link Ownership.backedUpAtMs}
    * @throws BucketError, OwnerAliveError, KafkaError
    */
-  async check(catalog: Catalog, takeOver: string): Promise<void> {
+  async check(catalog: Catalog, takeOver: string, backedUpAtMs: number | undefined): Promise<void> {
     const { head, damage, unknownSequence } = catalog;
     const source = this.#source;
     const known = source.ownership();
-    const waitMs = this.#silence.remainingMs(catalog);
+    const waitMs = this.#silence.remainingMs(this.#bucket.clock.monotonic(), catalog);
     const seconds = Math.ceil(waitMs / 1000);
     if (unknownSequence > 0 && catalog.savedSequence === 0)
       throw new BucketError(`${damage[0]}, and no catalog replaces it. Put these objects back, or use another prefix`);
@@ -115,7 +285,7 @@ export class Tenure {
     const owner = describeWriter(head, source.clusterId);
     if (isPermitted && waitMs === 0) return;
     if (isPermitted) throw new OwnerAliveError(`this cluster takes over the bucket in ${seconds} s, unless ${owner} writes to it again`);
-    if (isCurrent && known.displacedBy === undefined) await source.saveOwnership?.({ ...known, displacedBy: owner });
+    if (isCurrent && known.displacedBy === undefined) await source.saveOwnership?.({ ...known, displacedBy: owner, backedUpAtMs });
     throw new BucketError(
       `the bucket belongs to ${owner}, which wrote to it at ${new Date(head.writtenAtMs).toISOString()}. Use an empty prefix in --bucket. ` +
         'If that cluster is gone and you need its data, stop this one, and run the command restore with an empty data directory. ' +

@@ -12,6 +12,10 @@ export interface Ownership {
   readonly tokens: readonly string[];
   /** Describes the cluster that has taken over the prefix. */
   readonly displacedBy?: string | undefined;
+  /** With `displacedBy`, if known: the bucket has all records from before this wall-clock time. */
+  readonly backedUpAtMs?: number | undefined;
+  /** Whether a successor has announced itself. */
+  readonly isContested?: boolean | undefined;
   /** Set in a claim: the logs of the cluster start as copies of this restore point. */
   readonly restoredPoint?: number | undefined;
 }

@@ -31,6 +31,8 @@ export interface UploadRoundOptions {
   entry(): EntryWriter;
   /** Writes that entry without a restore point, and starts the next one. */
   commit(): Promise<void>;
+  /** Whether a successor could mistake a longer upload without an entry for silence. */
+  isRenewalDue(): boolean;
   pause(): Promise<void> | undefined;
 }
 
@@ -180,7 +182,7 @@ export class UploadRound {
         else if (isFirst) unfinished = partition;
         isFirst &&= fetched.records.length === 0;
       }
-      if (entry().packs.bytes >= limits.entryBytes) await commit();
+      if (entry().packs.bytes >= limits.entryBytes || (pending.size > 0 && this.#options.isRenewalDue())) await commit();
     }
   }
 

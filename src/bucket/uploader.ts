@@ -11,7 +11,7 @@ import { uploadedRangeOf } from './log-upload.ts';
 import { bytesOf, mergeRuns, planMerges, type Run } from './merging.ts';
 import { metadataPartition } from './metadata-log.ts';
 import { folders, numberedName } from './names.ts';
-import { claimantId, OwnerAliveError, Tenure, takeOverToken } from './ownership.ts';
+import { claimantId, leaseMsOf, OwnerAliveError, Tenure, takeOverToken } from './ownership.ts';
 import type { BackupSource, Cut } from './source.ts';
 import { type Needed, sweep } from './sweep.ts';
 import { repairTieredLog } from './tiered-repair.ts';
@@ -35,6 +35,8 @@ export interface UploaderOptions {
   readonly source: BackupSource;
   readonly log: Logger;
   readonly limits: BucketLimits;
+  /** Each entry renews the lease of the cluster; see `OwnerLease`. `endsAt` is by `Clock.elapsed`. */
+  readonly lease?: { readonly isRenewalDue: boolean; renew(endsAt: number): void };
   settings(): UploaderSettings;
   /** Wall-clock time that does not follow a jump into the future, which would expire all restore points. */
   retentionNow(): number;
@@ -106,6 +108,7 @@ export class Uploader {
   #sweepAt = 0;
   #freeAt = 0;
   #checkAt = 0;
+  #leaseEndsAt = Number.NEGATIVE_INFINITY;
   #problem: string | undefined;
   #needsOperator = false;
   #currentAsOfMs: number | undefined;
@@ -207,7 +210,13 @@ export class Uploader {
     if (this.#isReleased && cut.partitions.every((each) => each.endOffset <= (catalog.openLog(each)?.endOffset ?? 0n))) return [];
     if (!this.#isProbed) await bucket.probe();
     this.#isProbed = true;
-    this.#signature ??= await this.#tenure.begin(catalog.head);
+    const isRenewalDue = () => cut.isServing && this.#options.lease?.isRenewalDue === true;
+    if (this.#signature === undefined) {
+      this.#signature = await this.#tenure.begin(catalog.head);
+      // Renew with an empty entry first, because the packs after an outage can be slow or fail. A take-over needs its changes in its first entry.
+      const isContinued = catalog.head?.writer.clusterId === source.clusterId && settings().takeOver !== takeOverToken(catalog.head);
+      if (isContinued && isRenewalDue()) await this.#commit('backup');
+    }
     for (const log of catalog.openLogs()) if (this.#outdatedLogs.has(log.id)) this.#entry!.close(log);
     const round = new UploadRound(cut, {
       bucket,
@@ -224,12 +233,13 @@ export class Uploader {
         await this.#commit('backup');
         await this.#announce();
       },
+      isRenewalDue,
       pause: () => bucket.clock.scheduler.pause(),
     });
     const problems = await round.run();
     if (problems.length === 0 && this.#damage.objects.size > 0) await this.#repairTieredLogs(catalog, cut);
     const { head } = catalog;
-    const isDue = head === undefined || Math.abs(bucket.clock.now() - head.writtenAtMs) >= settings().idleIntervalMs;
+    const isDue = head === undefined || isRenewalDue() || Math.abs(bucket.clock.now() - head.writtenAtMs) >= settings().idleIntervalMs;
     const lacksPoint = problems.length === 0 && !this.#isAtPoint;
     const isReleased = cut.isFinal && round.isComplete;
     if (this.#entry!.hasChanges || isDue || lacksPoint || this.#needsCatalog || isReleased || head.isReleased)
@@ -267,7 +277,7 @@ export class Uploader {
     const catalog = await bucket.refreshCatalog(this.#catalog);
     this.#catalog = catalog;
     this.#isAtPoint = false;
-    await this.#tenure.check(catalog, settings().takeOver).catch(async (error: unknown) => {
+    await this.#tenure.check(catalog, settings().takeOver, this.#currentAsOfMs).catch(async (error: unknown) => {
       // Announce that nothing is uploaded, so that brokers no longer delete records because of earlier uploads.
       if (error instanceof BucketError) await source.announce([]);
       throw error;
@@ -311,7 +321,12 @@ export class Uploader {
     const entry = this.#entry!;
     const catalog = this.#catalog!;
     this.#closed.signal.throwIfAborted();
-    await entry.commit({ ...head, retentionNowMs: retentionNow() }, problems);
+    const startedAt = await entry.commit({ ...head, retentionNowMs: retentionNow() }, problems);
+    // After the lease, the write alone proves nothing: the entry of a successor with this number may have expired already.
+    if (bucket.clock.elapsed() >= this.#leaseEndsAt && !isReleased && (await bucket.findHead()) > entry.sequence)
+      throw new EntryConflictError(`entry ${entry.sequence} is not the newest`);
+    this.#leaseEndsAt = startedAt + leaseMsOf(head);
+    this.#options.lease?.renew(this.#leaseEndsAt);
     this.#entry = new EntryWriter(bucket, catalog, entry.sequence + 1, limits.packBytes);
     if (purpose === 'backup') this.#isAtPoint = problems?.length === 0;
     this.#puts[purpose] += entry.packs.packCount + 1;

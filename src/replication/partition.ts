@@ -65,7 +65,7 @@ export interface PartitionDependencies extends LeaderContext {
   /** Whether this broker's session with the controller is active, so that no other broker takes over its partitions. */
   hasBrokerSession(): boolean;
   /** Why this broker accepts no records for a partition that it leads; undefined if it does. */
-  explainReadOnly?: ((partition: Partition) => string | undefined) | undefined;
+  explainReadOnly?: ((partition: Partition, step: 'append' | 'acknowledge') => string | undefined) | undefined;
   /** Whether `brokerEpoch` is the epoch of the current broker registration in the metadata. */
   isRegisteredEpoch(brokerId: number, brokerEpoch: bigint): boolean;
   /** Sends an ISR change to the controller, which responds through {@link Partition.handleIsrAccepted} or {@link Partition.handleIsrRejected}. */
@@ -576,7 +576,7 @@ export class Partition {
     this.checkLeader();
     const leader = this.#leader!;
     if (this.hasLostLease) throw this.#lostLeaseError();
-    const readOnly = this.#host.explainReadOnly?.(this);
+    const readOnly = this.#host.explainReadOnly?.(this, 'append');
     if (readOnly !== undefined) throw new KafkaError('NOT_ENOUGH_REPLICAS', readOnly);
     // Even a transaction marker would take the offset of a restored record. Producers and coordinators retry after this error.
     if (this.log.config.restoreId !== undefined && origin !== 'restore')
@@ -699,6 +699,9 @@ export class Partition {
     const offset = this.#leader?.committedOffset(this.log, this.#now());
     if (offset === undefined || offset <= this.highWatermark || this.#host.highWatermarks?.defers(this)) return;
     log.highWatermark = offset;
+    // Ask again, because the broker may have been paused since the append.
+    const readOnly = this.hasWaitingProducers ? this.#host.explainReadOnly?.(this, 'acknowledge') : undefined;
+    if (readOnly !== undefined) this.#writes().producers.fail(new KafkaError('NOT_ENOUGH_REPLICAS_AFTER_APPEND', readOnly));
     this.#createdWrites?.producers.release(offset);
     this.changes.notifyAll();
   }

@@ -34,6 +34,7 @@ import { BucketProof } from './bucket-proof.ts';
 import { ClusterSource, type ClusterSourceOptions } from './cluster-source.ts';
 import { CutParticipant } from './cut-participant.ts';
 import { LastUpload } from './last-upload.ts';
+import { LeaseKeeper } from './lease-keeper.ts';
 import { ownershipRecords, readOwnership, type StoredClaim } from './stored-ownership.ts';
 import { createTieredStorage, TieredStarts } from './tiering.ts';
 
@@ -54,6 +55,8 @@ const startGraceMs = 1000;
 export interface BucketOptions extends BucketAccess {
   /** The newest entry just before the start; null for an empty bucket, and undefined if it could not be read. */
   readonly head?: EntryHead | null | undefined;
+  /** The announcement of a successor for the prefix of that entry. */
+  readonly announcement?: string | undefined;
   /** For tests. */
   readonly limits?: BucketLimits;
 }
@@ -94,8 +97,10 @@ export class BackupService {
   /** Without a state, this is the last broker, and there is no controller. */
   #term: { readonly state: ControllerState | undefined; readonly uploader: Uploader } | undefined;
   #lastUpload: LastUpload | undefined;
-  /** Names the cluster that has taken over the prefix. */
-  #successor: string | undefined;
+  /** Undefined until the metadata is current, or this broker uploads. */
+  #lease: LeaseKeeper | undefined;
+  /** Says who has taken over the prefix. The subject of the sentence is missing. */
+  #displacement: string | undefined;
   #hasCheckedPrefix = false;
   #isClosed = false;
 
@@ -107,7 +112,7 @@ export class BackupService {
       ...options,
       location: options.bucket?.store.location,
       uploaderStatus: () => this.status,
-      ownProblem: () => (this.#successor === undefined ? proof?.problem : describeDisplacement(this.#successor)),
+      ownProblem: () => this.#displacement ?? proof?.problem,
     });
     this.participant = new CutParticipant({
       ...options,
@@ -137,12 +142,18 @@ export class BackupService {
 
   /** Why this cluster accepts no records; undefined unless another one has taken over its prefix. */
   get displacement(): string | undefined {
-    return this.#successor && `this cluster ${describeDisplacement(this.#successor)}. Run \`kafka-lite-cluster backup status\``;
+    return this.#displacement && `this cluster ${this.#displacement}. Run \`kafka-lite-cluster backup status\``;
   }
 
-  /** Why this broker accepts no records for a partition that it leads; undefined if it does. */
-  explainReadOnly(partition: Partition): string | undefined {
-    return this.displacement ?? (this.#lastUpload?.closes(partition) ? `broker ${this.#options.nodeId} is stopping` : undefined);
+  /** The most urgent problem with the bucket. Everyone may read it. */
+  get trouble(): string | undefined {
+    return this.displacement ?? this.#lease?.refusal ?? this.monitor.trouble() ?? this.#lease?.trouble;
+  }
+
+  /** Why this broker accepts no records for a partition that it leads. A stopping broker still acknowledges those that it has appended. */
+  explainReadOnly(partition: Partition, step: 'append' | 'acknowledge'): string | undefined {
+    const isClosed = step === 'append' && this.#lastUpload?.closes(partition);
+    return this.displacement ?? (isClosed ? `broker ${this.#options.nodeId} is stopping` : this.#lease?.refusal);
   }
 
   /** Starts or stops the uploader. Call it after each change of the controller or of the metadata. */
@@ -167,7 +178,8 @@ export class BackupService {
     const { isReleased = false, problem = '', needsOperator = false, isAtPoint = false } = uploader?.status ?? {};
     const isStopping = this.#lastUpload !== undefined;
     const errorCode = timeoutMs > 0 && uploader === undefined ? 'NOT_CONTROLLER' : 'NONE';
-    return { errorCode, isStopping, isWaiting: isStopping && !this.#isClosed, isReleased, problem, needsOperator, isAtPoint };
+    const leaseMs = this.#lease?.remainingMs ?? 0;
+    return { errorCode, leaseMs, isStopping, isWaiting: isStopping && !this.#isClosed, isReleased, problem, needsOperator, isAtPoint };
   }
 
   /** Finishes the upload while this broker still leads its partitions. See {@link leftBehind}. */
@@ -190,6 +202,7 @@ export class BackupService {
         this.leftBehind = 'the backup may lack records of this broker: it had not joined its cluster yet, so it cannot tell';
     }
     this.#isClosed = true;
+    this.#lease?.close();
     this.#term?.uploader.close();
     this.#term = undefined;
   }
@@ -211,10 +224,27 @@ export class BackupService {
     }
     this.#hasCheckedPrefix = true;
     const successor = known?.displacedBy ?? (head && isTakenOver(known, head) ? describeWriter(head, raft.clusterId) : undefined);
-    if (successor === this.#successor) return;
-    this.#successor = successor;
+    this.#keepLease().update(known, successor !== undefined);
+    const displacement = successor && describeDisplacement(successor, known?.backedUpAtMs);
+    if (displacement === this.#displacement) return;
+    this.#displacement = displacement;
     if (successor === undefined) log.info({}, 'this cluster has a bucket of its own, and accepts records again');
     else log.error({}, this.displacement!);
+  }
+
+  #keepLease(): LeaseKeeper {
+    if (this.#lease !== undefined) return this.#lease;
+    const { bucket, configs, image, controller } = this.#options;
+    const idleIntervalMs = () => readIdleIntervalMs(configs, image());
+    const saveContested = (isContested: boolean) =>
+      controller.change((current) => {
+        // The last upload must have the newest metadata.
+        const stored = this.#lastUpload === undefined ? readOwnership(current.image) : undefined;
+        return { records: stored === undefined ? [] : ownershipRecords(current.image, { ...stored, isContested }), response: undefined };
+      });
+    const announcement = bucket!.head?.prefixId === this.#ownership()?.prefixId ? bucket!.announcement : undefined;
+    this.#lease = new LeaseKeeper({ ...this.#options, bucket: this.bucket!, idleIntervalMs, saveContested }, announcement);
+    return this.#lease;
   }
 
   #startUploader(state: ControllerState | undefined): void {
@@ -224,13 +254,16 @@ export class BackupService {
     const saveOwnership = (ownership: Ownership) =>
       controller.change((current) => {
         if (current !== state) throw new KafkaError('NOT_CONTROLLER', 'another controller has been elected');
-        return { records: ownershipRecords(current.image, ownership), response: undefined };
+        const stored = readOwnership(current.image);
+        const isContested = stored?.prefixId === ownership.prefixId && stored.displacedBy === undefined ? stored.isContested : undefined;
+        return { records: ownershipRecords(current.image, { ...ownership, isContested }), response: undefined };
       });
     const uploader = new Uploader({
       bucket: this.bucket!,
       source: new ClusterSource({ ...this.#options, ownership: () => this.#ownership(), saveOwnership: state && saveOwnership }),
       log,
       limits: this.#options.bucket!.limits ?? defaultBucketLimits,
+      lease: this.#keepLease(),
       settings: () => readUploaderSettings(configs, image(), isSecure),
       retentionNow,
       // The state of the controller includes a change that is not committed yet.
@@ -243,17 +276,24 @@ export class BackupService {
   }
 }
 
-function describeDisplacement(successor: string): string {
-  return `accepts no records, because ${successor} has taken over its bucket. It keeps its data, and serves reads`;
+function describeDisplacement(successor: string, backedUpAtMs: number | undefined): string {
+  const records = backedUpAtMs === undefined ? 'newest records' : `records after ${new Date(backedUpAtMs).toISOString()}`;
+  return (
+    `accepts no records, because ${successor} has taken over its bucket. It keeps its data, and serves reads. ` +
+    `The successor may lack its ${records}: rescue them with \`topic copy\``
+  );
+}
+
+/** Only an upload writes an entry. A successor must not take the time between two for silence. */
+function readIdleIntervalMs(configs: EffectiveConfigs, image: MetadataImage): number {
+  return Math.max(configs.broker(image, 'bucket.upload.interval.ms'), configs.broker(image, 'bucket.idle.interval.ms'));
 }
 
 /** @param isSecure whether the clients of this broker need TLS, a login or ACLs */
 function readUploaderSettings(configs: EffectiveConfigs, image: MetadataImage, isSecure: boolean): UploaderSettings {
-  const intervalMs = configs.broker(image, 'bucket.upload.interval.ms');
   return {
-    intervalMs,
-    // Only an upload writes an entry. A successor must not take the time between two for silence.
-    idleIntervalMs: Math.max(intervalMs, configs.broker(image, 'bucket.idle.interval.ms')),
+    intervalMs: configs.broker(image, 'bucket.upload.interval.ms'),
+    idleIntervalMs: readIdleIntervalMs(configs, image),
     retentionMs: configs.broker(image, 'bucket.retention.ms'),
     takeOver: configs.broker(image, 'bucket.take.over'),
     topicDefaults: retentionConfigs.flatMap((name) => {

@@ -68,7 +68,7 @@ export class BrokerStatus {
   /** Why the init file cannot be applied at the moment. */
   initObstacle: string | undefined;
   /** Set when the broker has built its backup. */
-  backup: Pick<BackupService, 'monitor' | 'displacement'> | undefined;
+  backup: Pick<BackupService, 'monitor' | 'displacement' | 'trouble'> | undefined;
   readonly catchUp: CatchUp;
   readonly #options: BrokerStatusOptions;
   readonly #countNotInSync = oncePerImage((image) => countPartitionsNotInSync(this.#options.nodeId, image));
@@ -171,7 +171,7 @@ export class BrokerStatus {
     const noController = this.#options.raft.isFormed && !this.hasController ? this.#noControllerReason : undefined;
     const missing = describeMissingVoters(this.#options.raft.committedVoters, image);
     const clockProblem = this.#options.logDirectory.retentionClock.problem;
-    const backupProblem = this.backup?.displacement ?? this.backup?.monitor.trouble();
+    const backupProblem = this.backup?.trouble;
     const problems = [
       noController,
       diskProblem,

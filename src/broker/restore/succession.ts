@@ -2,13 +2,15 @@
 import {
   type Bucket,
   type Catalog,
+  deleteAnnouncement,
   describeWriter,
   emptyClaimBase,
   findHole,
   type PointChoice,
   RestoreSource,
   renewClaim,
-  Silence,
+  SuccessorWait,
+  writeAnnouncement,
   writeClaim,
 } from '#bucket';
 import { formatDuration } from '#notation';
@@ -45,8 +47,8 @@ export interface SuccessionOptions {
 class TryAgainError extends Error {}
 
 /**
- * Waits until the owner of a prefix has released it, or has fallen silent. Then claims the prefix, and restores its newest records. The
- * brokers that start in the targets continue the backup at once.
+ * Announces a successor, and waits until the owner of the prefix has released it, or has fallen silent. Then claims the prefix, and restores
+ * its newest records. The brokers that start in the targets continue the backup at once.
  * @returns false if there was no backup to restore
  * @throws RestoreError, BucketError, ObjectStoreError, the errors of `restore`, the reason of the signal
  */
@@ -55,16 +57,22 @@ export async function succeedOwner(options: SuccessionOptions): Promise<boolean>
   const { clock, random } = bucket;
   // An interrupted restore continues its claim.
   const token = targets.map(({ disk, path }) => readClaim(disk, path)?.token).find(Boolean) ?? random.uuid();
-  const silence = new Silence(clock);
+  const wait = new SuccessorWait();
   for (let catalog: Catalog | undefined; ; await sleep(clock, pollIntervalMs, signal)) {
     signal.throwIfAborted();
     try {
       catalog = await bucket.refreshCatalog(catalog);
       options.check(catalog);
-      const obstacle = findObstacle(catalog, token, silence);
-      if (obstacle === undefined) return await claimAndRestore(RestoreSource.of(bucket, catalog), token, options);
+      const obstacle = findDamage(catalog) ?? (await waitForOwner(bucket, catalog, token, wait));
+      if (obstacle === undefined) {
+        const hasRestored = await claimAndRestore(RestoreSource.of(bucket, catalog), token, options);
+        // If this fails, the announcement expires.
+        if (catalog.head !== undefined) await deleteAnnouncement(bucket, catalog.head.prefixId).catch(ignoreError);
+        return hasRestored;
+      }
       onWait(obstacle);
     } catch (error) {
+      if (error instanceof ObjectStoreError) wait.restart();
       // A bucket that has never responded probably has a wrong address.
       const isOutage = error instanceof ObjectStoreError && error.failure !== 'refused' && catalog !== undefined;
       if (!isOutage && !(error instanceof TryAgainError)) throw error;
@@ -73,13 +81,23 @@ export async function succeedOwner(options: SuccessionOptions): Promise<boolean>
   }
 }
 
-function findObstacle(catalog: Catalog, token: string, silence: Silence): string | undefined {
-  const { head, unknownSequence, damage } = catalog;
-  // A restore without that entry could lack records, and would make the loss final.
-  if (unknownSequence > 0 && !isComplete(catalog)) return `${damage.at(-1)}. ${damageAdvice}`;
-  const waitMs = head === undefined || head.writerToken === token ? 0 : silence.remainingMs(catalog);
+/** A restore without an unknown entry could lack records, and would make the loss final. */
+function findDamage(catalog: Catalog): string | undefined {
+  return catalog.unknownSequence > 0 && !isComplete(catalog) ? `${catalog.damage.at(-1)}. ${damageAdvice}` : undefined;
+}
+
+/** One step of the wait. @returns why the prefix is not free yet @throws ObjectStoreError */
+async function waitForOwner(bucket: Bucket, catalog: Catalog, token: string, wait: SuccessorWait): Promise<string | undefined> {
+  const { clock } = bucket;
+  const { head } = catalog;
+  if (head === undefined || head.writerToken === token) return undefined;
+  if (!head.isReleased && wait.isAnnouncementDue(clock.monotonic(), head.idleIntervalMs)) {
+    await writeAnnouncement(bucket, head.prefixId);
+    wait.recordAnnouncement(clock.monotonic(), head.idleIntervalMs);
+  }
+  const waitMs = wait.remainingMs(clock.monotonic(), catalog);
   if (waitMs === 0) return undefined;
-  return `the bucket belongs to ${describeWriter(head!)}. This broker takes over when that has stopped, or in ${formatDuration(waitMs / 1000)} if it stays silent`;
+  return `the bucket belongs to ${describeWriter(head)}. This broker takes over when that has stopped, or in ${formatDuration(waitMs / 1000)} if it stays silent`;
 }
 
 /** Whether the latest restore point is newer than all unknown entries, and lacks nothing. */

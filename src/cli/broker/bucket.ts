@@ -69,13 +69,15 @@ export async function checkBucket(
   const print = (note: string) => void (isSupervised || printNotice(`note: ${note}`));
   for (const note of notes) print(note);
   if (access === undefined) return undefined;
-  const { Bucket, returnDamage } = await import('#bucket');
+  const { Bucket, readAnnouncement, returnDamage } = await import('#bucket');
   const bucket = new Bucket(access, platform);
   let head: BucketOptions['head'];
+  let announcement: string | undefined;
   const check = async () => {
     // The uploader reports a damaged entry.
     const found = await bucket.readHead().catch(returnDamage);
     if (!isError(found)) head = found ?? null;
+    if (head) announcement = await readAnnouncement(bucket, head.prefixId);
     if (!isSupervised) await bucket.probe();
     return true;
   };
@@ -92,7 +94,7 @@ export async function checkBucket(
     if (error instanceof ObjectStoreError && (error.failure !== 'refused' || wasUsed || isSupervised)) warn(error.message);
     else throw new CliError(`Cannot use the bucket: ${explained.message}`, explained.exitCode, { cause: error });
   }
-  return { ...access, head };
+  return { ...access, head, announcement };
 }
 
 /** Saves the location of the bucket in a data directory, if the bucket responds. See {@link openBrokerBucket}. */

@@ -21,6 +21,8 @@ export class SimulatedObjectServer {
   faults: { readonly probability: number; readonly maxLateMs: number } | undefined;
   /** All writes fail while the store is full. All requests fail while it refuses the credentials. */
   condition: 'full' | 'refused' | undefined;
+  /** Writes fail if the name of the object starts with this. */
+  unwritablePrefix: string | undefined;
   /** How often a bit of an upload flips on its way. */
   damageProbability = 0;
   /** Whether the server stores such an upload, instead of rejecting it. */
@@ -60,6 +62,8 @@ export class SimulatedObjectServer {
       location: store.location,
       put: (name, parts, options) =>
         send('put', async () => {
+          if (this.unwritablePrefix !== undefined && name.startsWith(this.unwritablePrefix))
+            throw new ObjectStoreError('unavailable', `${store.location} cannot store ${name}`);
           const previous = store.objects.get(name);
           await store.put(name, this.#transfer(parts), options);
           this.onWritten?.(name, previous);

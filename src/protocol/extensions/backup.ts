@@ -61,7 +61,10 @@ export const takeBackupCut = defineApi({
   },
 });
 
-/** AwaitBackup: a broker that is about to stop asks the others whether they stay, and the controller for one more upload. */
+/**
+ * AwaitBackup: a broker that is about to stop asks the others whether they stay, and the controller for one more upload. A running broker
+ * asks the controller for the lease of the bucket.
+ */
 export const awaitBackup = defineApi({
   key: 10_016,
   name: 'AwaitBackup',
@@ -88,5 +91,7 @@ export const awaitBackup = defineApi({
     isAtPoint: bool({ tag: 4, default: false }),
     /** Whether the recipient still waits for its last upload. */
     isWaiting: bool({ tag: 5, default: false }),
+    /** How long no successor can take over the bucket, as far as the recipient knows. */
+    leaseMs: float64({ tag: 6, default: 0 }),
   },
 });
