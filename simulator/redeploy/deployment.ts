@@ -30,6 +30,7 @@ export class Deployment {
   restoredPoint: RestorePoint | undefined;
   /** The time of the simulation at which the successor has begun to restore. */
   claimedAtMs: number | undefined;
+  successor: Deployment | undefined;
   /** Why the last start on a host has failed. */
   readonly #refusals = new Map<string, string>();
   readonly #options: DeploymentOptions;

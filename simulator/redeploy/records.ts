@@ -90,7 +90,7 @@ export class DropChecker {
     this.#platform = platform;
   }
 
-  async check({ running }: Deployment): Promise<void> {
+  async check({ running, successor }: Deployment): Promise<void> {
     for (const [host, { broker, access }] of [...running]) {
       const log = broker.partitions.replica(tieredTopic, 0)?.log;
       if (log === undefined) continue;
@@ -99,6 +99,9 @@ export class DropChecker {
       this.#seen.set(log, { startOffset: logStartOffset, endOffset: logEndOffset });
       // A follower that is behind restarts its log where that of its leader starts.
       if (before === undefined || logStartOffset <= before.startOffset || logStartOffset > before.endOffset) continue;
+      // A successor keeps what it has restored in a log of its own, and lets the log of a paused owner expire.
+      const restored = successor?.restoredPoint?.partitions().find(({ topic }) => topic === tieredTopic);
+      if (restored !== undefined && logStartOffset <= restored.endOffset) continue;
       const bucket = snapshotOf(access, this.#platform);
       const dropped = { startOffset: before.startOffset, endOffset: logStartOffset };
       if (!(await hasRecords(bucket, broker.raft.clusterId!, dropped).catch(() => false)))

@@ -19,6 +19,8 @@ const aftermathMs = 4000;
 const announcementMs = 1200;
 /** An owner has forgotten a successor that has been gone for this time. */
 const expiryMs = 5000;
+/** After an outage, the successor reaches the bucket this much earlier than the owner. */
+const headStartMs = 700;
 /** Longer than any lease. */
 const longOutageMs = 3000;
 
@@ -164,6 +166,7 @@ export class RedeployRun {
   #startSuccessor(skewMs: number): Generation {
     const next = this.#createGeneration(this.#current.skewMs + skewMs);
     const { deployment } = next;
+    this.#current.deployment.successor = deployment;
     const start = (): Promise<void> =>
       deployment.takeOver(this.#access).catch((error: unknown) => {
         if (!(error instanceof ObjectStoreError || error instanceof BucketError)) return this.recordFailure(error);
@@ -213,8 +216,10 @@ export class RedeployRun {
     const next = this.#startSuccessor(skewMs);
     await this.#sleep(announcementMs);
     const endOutage = startOutage(this.#access.server, outage, old.deployment, next.deployment);
-    await this.#sleep(forMs);
+    // With the short times of this workload, a successor cannot tell a shorter pause from a slow request.
+    await this.#sleep(outage === 'paused-successor' ? Math.max(forMs, longOutageMs) : forMs);
     endOutage();
+    this.#world.after(headStartMs, cutOff(this.#access.server, old.deployment.hosts));
     await this.#sleep(announcementMs);
     if (next.deployment.claimedAtMs !== undefined)
       throw new Violation('B16', 'a successor has displaced an owner that could not write either, or was not silent');

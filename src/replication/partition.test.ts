@@ -21,6 +21,18 @@ describe('appends on the leader', () => {
     expect(partition.highWatermark).toBe(2n);
   });
 
+  test('a leader that becomes read-only after an append does not acknowledge it (B17)', async () => {
+    const host = await Host.start();
+    let reason: string | undefined;
+    const partition = host.createPartition((await host.replica()).log, { explainReadOnly: () => reason });
+    await host.finish(partition.becomeLeader(soleReplicaLeadership(1)));
+    const { committed } = partition.append(batchOf(['paid']), all, minuteMs);
+
+    reason = 'the lease has ended';
+
+    await expect(host.finish(committed!)).rejects.toMatchObject({ errorName: 'NOT_ENOUGH_REPLICAS_AFTER_APPEND' });
+  });
+
   test('consumers read only below the high watermark, which never decreases (P3, P10)', async () => {
     const host = await Host.start();
     const partition = await host.leader();
