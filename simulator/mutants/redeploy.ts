@@ -44,7 +44,17 @@ export const redeployMutants: Readonly<Record<string, Mutant>> = {
   },
   'outage-counts-as-silence': {
     breaks: 'a successor counts the time in which it could not write either',
-    plant: () => replaceMethod(SuccessorWait.prototype, 'restart', () => () => {}),
+    plant() {
+      replaceMethod(SuccessorWait.prototype, 'restart', () => () => {});
+      replaceMethod(
+        SuccessorWait.prototype,
+        'isAnnouncementDue',
+        (isDue) =>
+          function (this: SuccessorWait, now: number) {
+            return isDue.call(this, now, Number.POSITIVE_INFINITY);
+          },
+      );
+    },
   },
   'silence-by-wall-clock': {
     breaks: 'a successor compares its wall clock with the time in the newest entry',
