@@ -23,7 +23,7 @@ class LifecycleTest {
   readonly beats: ReceivedRequest[] = [];
   readonly warnings: string[] = [];
   applied = 10n;
-  disk = { cordonedLogDirs: [] as string[], wantsFence: false };
+  disk = { cordonedLogDirs: [] as string[], wantsFence: false, measureSyncMs: () => -1 };
   readonly fencedAt: number[] = [];
   clusterId: string | undefined = 'cluster';
   register: () => object | Error = () => ({ errorCode: 'NONE', brokerEpoch: BigInt(100 + this.registrations.length) });

@@ -521,6 +521,7 @@ export function registerBrokerRecord(brokerId: number, options: { fenced?: boole
       inControlledShutdown: false,
       logDirs: [],
       cordonedLogDirs: null,
+      hasSlowDisk: false,
     },
   };
 }

@@ -49,6 +49,7 @@ export { initialPartitionState } from './controller/partition-records.ts';
 export { placeReplicas } from './controller/placement.ts';
 export { ReplicaCounts } from './controller/replica-counts.ts';
 export type { ReportedLog } from './controller/sessions.ts';
+export { isSlowReplicaNeeded } from './controller/slow-replicas.ts';
 export { type ControllerState, isActive } from './controller/state.ts';
 export { type TieredStart, tieredStartRecord, tieringChangesOfConfigs } from './controller/tiered-start.ts';
 export { compareLogPositions, type LogPosition, needsUncleanRecovery } from './controller/unclean-recovery.ts';

@@ -82,6 +82,7 @@ function toValidHistory(changes: readonly RandomChange[]): MetadataRecord[] {
             inControlledShutdown: false,
             logDirs: [createUuid(2000 + one.broker)],
             cordonedLogDirs: null,
+            hasSlowDisk: false,
           },
         });
         break;
@@ -97,6 +98,7 @@ function toValidHistory(changes: readonly RandomChange[]): MetadataRecord[] {
             inControlledShutdown: one.shutdown,
             logDirs: [],
             cordonedLogDirs: null,
+            hasSlowDisk: 0,
           },
         });
         break;
@@ -257,6 +259,7 @@ export function unfencedBrokerRecord(brokerId: number, brokerEpoch: bigint): Met
       inControlledShutdown: false,
       logDirs: [],
       cordonedLogDirs: null,
+      hasSlowDisk: false,
     },
   };
 }

@@ -11,6 +11,8 @@ export class FollowerProgress {
   logStartOffset = -1n;
   /** Broker epoch in the follower's latest fetch; -1 before its first fetch. */
   brokerEpoch = -1n;
+  /** Whether the follower's latest fetch shows all records that the leader had at its previous fetch. */
+  keepsPace = false;
   /** Monotonic time at which the follower last had all records of the leader. */
   #caughtUpAt: number;
   #fetchedAt = Number.NEGATIVE_INFINITY;
@@ -37,6 +39,7 @@ export class FollowerProgress {
     if (fetch.fetchOffset >= leaderLogEndOffset) this.#caughtUpAt = now;
     // The follower now has all records that the leader had at the previous fetch, so it counts as caught up at that time.
     else if (fetch.fetchOffset >= this.#leaderEndAtFetch && this.#fetchedAt > this.#caughtUpAt) this.#caughtUpAt = this.#fetchedAt;
+    this.keepsPace = this.#leaderEndAtFetch >= 0n && fetch.fetchOffset >= this.#leaderEndAtFetch;
     this.#fetchedAt = now;
     this.#leaderEndAtFetch = leaderLogEndOffset;
     this.logEndOffset = fetch.fetchOffset;

@@ -236,6 +236,7 @@ function createLeader(leadership: Partial<Leadership>, context: Partial<LeaderCo
     nodeId,
     brokerEpoch: () => 100n,
     mayJoinIsr: () => true,
+    slowReplicaRole: () => undefined,
     minInsyncReplicas: () => 1,
     replicaLagTimeMaxMs: lagMs,
     maxSilenceMs: 3000,

@@ -43,6 +43,8 @@ export interface LeaderContext {
    * @param brokerEpoch default: that of its registration
    */
   mayJoinIsr(brokerId: number, brokerEpoch?: bigint): boolean;
+  /** Whether a partition with this ISR needs a follower with a slow disk; undefined if the follower's disk is not slow. */
+  slowReplicaRole(brokerId: number, partition: number, isr: readonly number[]): 'needed' | 'spare' | undefined;
   /** Returns the value of min.insync.replicas for a partition of this topic. */
   minInsyncReplicas(partition: number): number;
   readonly replicaLagTimeMaxMs: number;
@@ -202,6 +204,7 @@ export class Leader {
     if (progress === undefined || this.#isr.proposal !== undefined || this.#isr.maximalIsr.includes(replicaId)) return undefined;
     if (progress.logEndOffset < log.highWatermark || progress.logEndOffset < this.startOffset) return undefined;
     if (!this.#context.mayJoinIsr(replicaId, progress.brokerEpoch)) return undefined;
+    if (this.#context.slowReplicaRole(replicaId, this.#partition, this.isr) === 'spare') return undefined;
     return this.#propose([...this.#isr.isr, replicaId]);
   }
 
@@ -260,11 +263,14 @@ export class Leader {
 
   /**
    * Whether a follower outside the ISR lacks only the latest records. Such a follower limits the high watermark. Otherwise, the high
-   * watermark could always stay ahead of the follower, which could then never join the ISR.
+   * watermark could always stay ahead of the follower, which could then never join the ISR. Under load, a follower with a slow disk
+   * never reaches the high watermark. If it is needed, it only has to keep pace.
    */
   #isAboutToJoin(id: number, progress: FollowerProgress, log: LogOffsets, now: number): boolean {
+    const role = this.#context.slowReplicaRole(id, this.#partition, this.isr);
     return (
-      progress.logEndOffset >= log.highWatermark &&
+      role !== 'spare' &&
+      (progress.logEndOffset >= log.highWatermark || (role === 'needed' && progress.keepsPace)) &&
       progress.logEndOffset >= this.startOffset &&
       progress.isCaughtUp(log.logEndOffset, now, this.#context.replicaLagTimeMaxMs) &&
       this.#context.mayJoinIsr(id, progress.brokerEpoch)

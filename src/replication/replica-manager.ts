@@ -2,6 +2,7 @@ import { AssertionError } from 'node:assert/strict';
 import {
   areAllDirectoriesCordoned,
   hasRemoteStorage,
+  isSlowReplicaNeeded,
   type MetadataDelta,
   type MetadataImage,
   needsUncleanRecovery,
@@ -402,6 +403,7 @@ export class ReplicaManager {
       tiering: this.#options.tiering,
       explainReadOnly: this.#options.explainReadOnly,
       mayJoinIsr: (brokerId, epoch) => this.#mayJoinIsr(brokerId, epoch),
+      slowReplicaRole: (brokerId, partition, isr) => this.#slowReplicaRole(brokerId, topic, partition, isr.length),
       isRegisteredEpoch: (brokerId, epoch) => this.#image?.brokers.get(brokerId)?.epoch === epoch,
       minInsyncReplicas: (partition) => this.#minInsyncReplicas(topic, partition),
       allowsUncleanLeaders: () => this.#image !== undefined && allowsUncleanLeaders(topic, this.#image),
@@ -432,6 +434,16 @@ export class ReplicaManager {
       !areAllDirectoriesCordoned(broker) &&
       broker.epoch === (brokerEpoch ?? broker.epoch)
     );
+  }
+
+  #slowReplicaRole(brokerId: number, topicName: string, index: number, othersInSync: number): 'needed' | 'spare' | undefined {
+    const image = this.#image;
+    if (!image?.brokers.get(brokerId)?.hasSlowDisk) return undefined;
+    const topic = image.topics.byName(topicName);
+    const partition = topic?.partitions[index];
+    if (topic === undefined || partition === undefined) return undefined;
+    const minInsyncReplicas = this.#minInsyncReplicas(topicName, index);
+    return isSlowReplicaNeeded(image, { brokerId, topicId: topic.id, partition, othersInSync, minInsyncReplicas }) ? 'needed' : 'spare';
   }
 
   /**

@@ -85,6 +85,7 @@ export class Host {
       nodeId,
       brokerEpoch: () => 1n,
       mayJoinIsr: () => true,
+      slowReplicaRole: () => undefined,
       isRegisteredEpoch: () => true,
       minInsyncReplicas: () => 1,
       replicaLagTimeMaxMs: 10_000,

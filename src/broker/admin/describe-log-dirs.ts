@@ -20,7 +20,7 @@ export const handleDescribeLogDirs = handler(
       results: apiVersion >= 3 || errorCode === 'CLUSTER_AUTHORIZATION_FAILED' ? [] : [{ errorCode, logDir: '', topics: [] }],
     }),
   },
-  (request, _context, { logDirectory, partitions }: AdminDependencies): ResponseInput<typeof describeLogDirs> => {
+  (request, _context, { nodeId, image, logDirectory, partitions }: AdminDependencies): ResponseInput<typeof describeLogDirs> => {
     // Return the result of the last disk check. A new check would block the event loop if the disk hangs.
     const { totalBytes, freeBytes } = logDirectory.monitor.status;
     const isOffline = logDirectory.state === 'offline';
@@ -48,6 +48,7 @@ export const handleDescribeLogDirs = handler(
             })),
           ),
           isCordoned: logDirectory.monitor.rejectsRecords,
+          hasSlowDisk: image().brokers.get(nodeId)?.hasSlowDisk ?? false,
           setAside: logDirectory.setAside.items.map((item) => ({ ...item, bytes: BigInt(item.bytes), timeMs: BigInt(item.timeMs) })),
         },
       ],

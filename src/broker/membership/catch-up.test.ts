@@ -9,7 +9,7 @@ const inSync = { leader: 1, isr: [1, 2, 3] };
 function startBroker(partition: Partial<PartitionImage>) {
   const imageWith = (more: Partial<PartitionImage>) => {
     const partitions = [{ partition: 0, replicas: [1, 2, 3], addingReplicas: [], ...more }];
-    return { topics: { all: () => [{ name: 'orders', partitions }] } } as unknown as MetadataImage;
+    return { brokers: new Map(), topics: { all: () => [{ name: 'orders', partitions }] } } as unknown as MetadataImage;
   };
   const state = { image: imageWith(partition), hasJoined: true, now: 0, log: { logEndOffset: 0n } };
   const raft = { isVoter: true, committedVoters: [{ id: 3 }] };

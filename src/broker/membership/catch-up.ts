@@ -51,7 +51,7 @@ export class CatchUp {
   explain(): string | undefined {
     if (this.#isComplete) return undefined;
     if (!this.#options.hasJoined(this.#options.image())) return 'this broker is catching up with the metadata log';
-    const { length } = this.#laggingIn(this.#options.image());
+    const { length } = this.#awaitedReplicas();
     if (length > 0) return `this broker is catching up: it is not in the ISR of ${pluralize(length, 'partition')} yet`;
     if (this.#awaitsVote) return 'this broker is catching up: it is not a voter of the metadata quorum yet';
     this.#isComplete = true;
@@ -67,12 +67,21 @@ export class CatchUp {
     return why === undefined || this.#hasBeenStuck() ? undefined : why;
   }
 
+  /** Leaders keep a broker with a slow disk out of the ISR, so its replicas only have to copy the committed records. */
+  #awaitedReplicas(): readonly Replica[] {
+    const { nodeId, partitions } = this.#options;
+    const image = this.#options.image();
+    const lagging = this.#laggingIn(image);
+    if (!image.brokers.get(nodeId)?.hasSlowDisk) return lagging;
+    return lagging.filter(({ topic, partition }) => !partitions.replica(topic, partition)?.following?.hasCaughtUp);
+  }
+
   #hasBeenStuck(): boolean {
     const { clock, partitions } = this.#options;
     const now = clock.monotonic();
     const last = this.#progress;
     if (this.#wasStuck || (last !== undefined && now - last.measuredAt < progressIntervalMs)) return this.#wasStuck;
-    const lagging = this.#laggingIn(this.#options.image());
+    const lagging = this.#awaitedReplicas();
     const offsets = lagging.reduce((sum, { topic, partition }) => sum + (partitions.replica(topic, partition)?.log.logEndOffset ?? 0n), 0n);
     const position = `${lagging.length}/${offsets}`;
     const changedAt = last?.position === position ? last.changedAt : now;

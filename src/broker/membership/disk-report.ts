@@ -4,7 +4,7 @@ import type { DiskMonitor } from '#storage';
 export interface DiskReportOptions {
   readonly nodeId: number;
   readonly directoryId: string;
-  readonly monitor: Pick<DiskMonitor, 'rejectsRecords' | 'rejectsAllWrites'>;
+  readonly monitor: Pick<DiskMonitor, 'rejectsRecords' | 'rejectsAllWrites' | 'typicalSyncMs' | 'probeIfIdle'>;
   readonly image: () => MetadataImage;
 }
 
@@ -24,6 +24,13 @@ export class DiskReport {
   get cordonedLogDirs(): string[] {
     const { monitor, directoryId } = this.#options;
     return monitor.rejectsRecords ? [directoryId] : [];
+  }
+
+  /** Returns the field `typicalSyncMs` of a heartbeat. Probes a disk that is marked as slow, so that an idle broker can return. */
+  measureSyncMs(): number {
+    const { monitor, image, nodeId } = this.#options;
+    if (image().brokers.get(nodeId)?.hasSlowDisk) monitor.probeIfIdle();
+    return Math.round(monitor.typicalSyncMs ?? -1);
   }
 
   /**

@@ -43,7 +43,7 @@ export interface LifecycleOptions {
   readonly log: Logger;
   /** Offset of the last metadata record that this broker has applied. */
   readonly appliedOffset: () => bigint;
-  readonly disk: Pick<DiskReport, 'cordonedLogDirs' | 'wantsFence'>;
+  readonly disk: Pick<DiskReport, 'cordonedLogDirs' | 'wantsFence' | 'measureSyncMs'>;
   /**
    * Called when a heartbeat response says that the controller has fenced this broker. This broker must stop leading partitions immediately,
    * even before it reads the new leaders from the metadata log.
@@ -263,6 +263,7 @@ export class BrokerLifecycle {
         wantFence: wantsFence,
         wantShutDown: this.#state === 'stopping',
         cordonedLogDirs,
+        typicalSyncMs: this.#options.disk.measureSyncMs(),
         mayVote: this.#options.mayVote,
         logPositions: this.#options.logPositions(),
       },

@@ -53,6 +53,12 @@ test.each<Situation & { when: string; expected: object[] }>([
   { when: 'it only receives a moved replica', partition: { addingReplicas: [1], isr: [3] }, expected: [] },
   { when: 'a replica in the ISR has just crashed', voters: spareVoters, silent: [2], expected: [partitionWaits] },
   { when: 'a replica in the ISR has a full disk', broker2: { cordonedDirectories: ['a'] }, expected: [partitionWaits] },
+  {
+    when: 'a slow disk keeps a replica out of the ISR',
+    broker2: { hasSlowDisk: true },
+    partition: { isr: [1, 3] },
+    expected: [{ reason: expect.stringContaining('slow disk'), isPermanent: true }],
+  },
   { when: 'another voter is shutting down', broker2: { inControlledShutdown: true }, expected: [quorumWaits, partitionWaits] },
   { when: 'another voter is fenced', broker2: { fenced: true }, minInsync: 1, expected: [quorumWaits] },
   { when: 'it is an observer and a voter is down', voters: [2, 3, 4], silent: [4], expected: [] },

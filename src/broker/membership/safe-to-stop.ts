@@ -20,7 +20,7 @@ export interface StopObstacle {
   readonly reason: string;
   /** The names of the first few affected partitions. */
   readonly partitions: readonly string[];
-  /** True if the obstacle also exists while all brokers are healthy, so that waiting does not help. */
+  /** True if the obstacle also exists while all brokers are up and have caught up, so that waiting does not help. */
   readonly isPermanent: boolean;
 }
 
@@ -128,6 +128,8 @@ function findPartitionObstacles(
   const remaining = new Set(available.filter((id) => id !== nodeId));
   const waiting: AffectedPartitions = { count: 0, first: [] };
   const permanent: AffectedPartitions = { count: 0, first: [] };
+  const withSlowSpare: AffectedPartitions = { count: 0, first: [] };
+  const slow = [...remaining].filter((id) => image.brokers.get(id)?.hasSlowDisk);
   for (const { name, partitions } of image.topics.all()) {
     const minimums: number[] = [];
     for (const each of partitions) {
@@ -138,7 +140,10 @@ function findPartitionObstacles(
       const inSync = each.isr.reduce((count, id) => count + Number(remaining.has(id)), 0);
       if (inSync >= minimum) continue;
       const others = isAdded ? replicationFactor : replicationFactor - 1;
-      addPartition(inSync < others ? waiting : permanent, name, each.partition);
+      // A replica with a slow disk joins the ISR only after the stop. Writes pause until it has.
+      const spares = slow.filter((id) => each.replicas.includes(id) && !each.isr.includes(id)).length;
+      if (each.isr.length >= minimum && inSync + spares >= minimum) addPartition(withSlowSpare, name, each.partition);
+      else addPartition(inSync < others ? waiting : permanent, name, each.partition);
     }
   }
   const describe = ({ count, first }: AffectedPartitions, cause: string, { isPermanent = false } = {}): StopObstacle[] => {
@@ -147,6 +152,7 @@ function findPartitionObstacles(
   };
   return [
     ...describe(waiting, 'other replicas are down or behind'),
+    ...describe(withSlowSpare, 'a replica with a slow disk must first rejoin the ISR', { isPermanent: true }),
     ...describe(permanent, 'the replication factor leaves no spare replica', { isPermanent: true }),
   ];
 }

@@ -154,6 +154,7 @@ function newBroker(id: number, random: Random): BrokerImage {
     isMigratingZkBroker: false,
     directories: [random.uuid()],
     cordonedDirectories: null,
+    hasSlowDisk: false,
   };
 }
 

@@ -17,6 +17,10 @@ test.each([
     state: { freeBytes: 2e6, totalBytes: 60e6, isCordoned: true },
     expected: 'fail Disk of broker 1: /data is full or hangs (0.00 of 0.06 GB free)',
   },
+  {
+    state: { hasSlowDisk: true },
+    expected: 'warn Disk of broker 1: /data is much slower than the disks of the other brokers (60 of 100 GB free)',
+  },
   { state: { isOffline: true }, expected: 'fail Disk of broker 1: /data is offline' },
   { state: { freeBytes: undefined, totalBytes: undefined }, expected: 'ok Disk of broker 1: /data' },
 ])('doctor reports the disk of a broker as "$expected"', ({ state, expected }) => {

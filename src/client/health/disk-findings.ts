@@ -10,6 +10,8 @@ export interface DirectoryStatus {
   readonly isOffline: boolean;
   /** True if the directory is cordoned (KIP-1066), because its disk is full or does not respond. */
   readonly isCordoned: boolean;
+  /** True if the controller has found the disk much slower than those of the other brokers. */
+  readonly hasSlowDisk?: boolean;
   /** Free space on the volume; undefined if the broker does not report it. */
   readonly freeBytes: number | undefined;
   readonly totalBytes: number | undefined;
@@ -75,6 +77,13 @@ function directoryFinding(directory: DirectoryStatus): Finding {
       seen: `${path} is full or hangs${space}`,
       advice:
         "If it is full, delete topics or records, or shorten their retention. If it has free space, the disk hangs: see the broker's log.",
+    };
+  if (directory.hasSlowDisk)
+    return {
+      what,
+      level: 'warn',
+      seen: `${path} is much slower than the disks of the other brokers${space}`,
+      advice: 'Check the disk and its I/O limits. Other brokers take over where they can, until the disk is fast again.',
     };
   if (isAlmostFull(directory))
     return {

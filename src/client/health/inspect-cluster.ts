@@ -216,11 +216,12 @@ async function describeDirectories(cluster: Cluster, broker: number): Promise<Di
     cluster.send(broker, describeLogDirs, { topics: [] }, { timeoutMs: brokerTimeoutMs, channel: 'doctor' }),
   );
   const reportedBytes = (bytes: bigint) => (bytes < 0n ? undefined : Number(bytes));
-  return (response?.results ?? []).map(({ errorCode, logDir, totalBytes, usableBytes, isCordoned, setAside, damagedRanges }) => ({
+  return (response?.results ?? []).map(({ errorCode, logDir, totalBytes, usableBytes, isCordoned, hasSlowDisk, setAside, damagedRanges }) => ({
     broker,
     path: logDir,
     isOffline: errorCode !== 'NONE',
     isCordoned,
+    hasSlowDisk,
     freeBytes: reportedBytes(usableBytes),
     totalBytes: reportedBytes(totalBytes),
     damagedRanges,

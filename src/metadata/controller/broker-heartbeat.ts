@@ -4,7 +4,14 @@ import { brokerHeartbeat as api, type BrokerHeartbeatRequest, type BrokerHeartbe
 import type { BrokerImage } from '../image/image.ts';
 import { findJoiningBrokers, findStoppingBrokers, waitsForStartingBrokers, waitsForStoppingBrokers } from './cluster-restart.ts';
 import { defineControllerApi } from './controller-api.ts';
-import { cordonRecords, directoryFailureRecords, fencingRecords, leadershipTransferRecords, unfencingRecords } from './fencing.ts';
+import {
+  cordonRecords,
+  directoryFailureRecords,
+  fencingRecords,
+  leadershipTransferRecords,
+  slowDiskRecords,
+  unfencingRecords,
+} from './fencing.ts';
 import type { ControllerState, Decision } from './state.ts';
 import { uncleanRecoveryRecords } from './unclean-recovery.ts';
 
@@ -31,6 +38,7 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
   const intent = { joining: joining ? { cordoned } : undefined, stopping: request.wantShutDown, mayVote: request.mayVote };
   state.sessions.renew(broker.id, broker.epoch, request.currentMetadataOffset, intent, now);
   state.sessions.reportLogs(broker.id, request.logPositions);
+  const hasSlowDisk = state.disks.report(state.image, broker, request.typicalSyncMs < 0 ? undefined : request.typicalSyncMs, now);
   const respond: Respond = ({ isFenced, shouldShutDown = false }) => ({
     throttleTimeMs: 0,
     errorCode: 'NONE',
@@ -39,7 +47,10 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
     shouldShutDown,
   });
   if (request.wantShutDown) return yield* continueControlledShutdown(state, broker, respond, now);
-  if (wantFence) return { records: yield* fencingRecords(state, broker.fenced ? [] : [broker]), response: respond({ isFenced: true }) };
+  if (wantFence) {
+    const records = yield* broker.fenced ? slowDiskRecords(state, broker, hasSlowDisk) : fencingRecords(state, [broker]);
+    return { records, response: respond({ isFenced: true }) };
+  }
   if (joining && request.currentMetadataOffset >= state.offsetToUnfence(broker.id)) {
     if (waitsForStartingBrokers(state, now)) return { records: [], response: respond({ isFenced: true }) };
     return { records: yield* unfencingRecords(state, findJoiningBrokers(state, now)), response: respond({ isFenced: false }) };
@@ -47,6 +58,8 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
   const failed = yield* directoryFailureRecords(state, broker, request.offlineLogDirs);
   const records = failed.length > 0 || broker.fenced ? failed : yield* cordonRecords(state, broker, cordoned);
   if (records.length > 0) return { records, response: respond({ isFenced: broker.fenced }) };
+  const relief = yield* slowDiskRecords(state, broker, hasSlowDisk);
+  if (relief.length > 0) return { records: relief, response: respond({ isFenced: broker.fenced }) };
   const elections = yield* uncleanRecoveryRecords(state, request.logPositions);
   const message = 'no replica is known to have all committed records: electing the replica with the most recent log';
   const warnings = elections.length === 0 ? [] : [{ fields: { partitions: elections.length }, message }];

@@ -7,6 +7,7 @@ import type { MetadataImage } from '../image/image.ts';
 import { ImageBuilder } from '../image/image-builder.ts';
 import { canCollide, collisionKey } from '../topic-names.ts';
 import { bootstrapRecords } from './bootstrap-records.ts';
+import { DiskComparison } from './disk-comparison.ts';
 import { balanceLeaders } from './elect-leaders.ts';
 import { crashedBrokerRecords, expiredBrokerRecords, findExpiredBrokers } from './fencing.ts';
 import { ReplicaCounts } from './replica-counts.ts';
@@ -37,6 +38,7 @@ export class Controller implements ControllerState {
   readonly startedAt: number;
   readonly settings: ControllerSettings;
   readonly sessions: BrokerSessions;
+  readonly disks = new DiskComparison();
   readonly replicaCounts: ReplicaCounts;
   readonly #leaderEpoch: number;
   /** Names of the existing topics, by collision key; see {@link similarTopics}. */

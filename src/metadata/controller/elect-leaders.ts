@@ -106,7 +106,7 @@ function electionError(electionType: number, { partition, replicas }: PartitionI
     ? {
         partitionId: partition,
         errorCode: 'PREFERRED_LEADER_NOT_AVAILABLE',
-        errorMessage: `broker ${replicas[0]} is fenced or not in sync`,
+        errorMessage: `broker ${replicas[0]} is fenced or not in sync, or its disk is full or slow`,
       }
     : {
         partitionId: partition,

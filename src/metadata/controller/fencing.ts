@@ -7,6 +7,7 @@ import { metadataVersionOf } from '../image/records.ts';
 import type { MetadataView } from './partition-change.ts';
 import {
   electLeadersOfUnfencedBrokers,
+  relieveSlowBroker,
   removeBrokersFromIsrs,
   removeCordonedBrokerFromIsrs,
   removeFailedReplicasFromIsrs,
@@ -14,7 +15,13 @@ import {
 } from './partition-records.ts';
 import type { ControllerState } from './state.ts';
 
-type RegistrationChange = { fenced?: -1 | 0 | 1; inControlledShutdown?: 0 | 1; logDirs?: string[]; cordonedLogDirs?: string[] };
+type RegistrationChange = {
+  fenced?: -1 | 0 | 1;
+  inControlledShutdown?: 0 | 1;
+  logDirs?: string[];
+  cordonedLogDirs?: string[];
+  hasSlowDisk?: -1 | 1;
+};
 
 export function brokerRegistrationChange(broker: BrokerImage, change: RegistrationChange): MetadataRecord {
   return {
@@ -26,6 +33,7 @@ export function brokerRegistrationChange(broker: BrokerImage, change: Registrati
       inControlledShutdown: 0,
       logDirs: [],
       cordonedLogDirs: null,
+      hasSlowDisk: 0,
       ...change,
     },
   };
@@ -109,6 +117,14 @@ function cordonChange({ image }: MetadataView, broker: BrokerImage, cordoned: re
   return isKnown || !supportsCordonedDirectories(metadataVersionOf(image))
     ? []
     : [brokerRegistrationChange(broker, { cordonedLogDirs: [...cordoned] })];
+}
+
+/** Stores whether a broker has a slow disk. If so, other brokers take over as much of its work as they can. */
+export function* slowDiskRecords(view: MetadataView, broker: BrokerImage, hasSlowDisk: boolean): Steps<MetadataRecord[]> {
+  if (!hasSlowDisk) return broker.hasSlowDisk ? [brokerRegistrationChange(broker, { hasSlowDisk: -1 })] : [];
+  if (broker.hasSlowDisk) return yield* relieveSlowBroker(view, broker.id);
+  const mark = brokerRegistrationChange(broker, { hasSlowDisk: 1 });
+  return [mark, ...(yield* relieveSlowBroker(applyToView(view, [mark]), broker.id))];
 }
 
 /**

@@ -7,7 +7,7 @@ import { type BrokerImage, type MetadataImage, type PartitionImage, replicationF
 import { nextEpoch, noLeaderChange, noTieredStartChange, noUncleanEpochChange } from '../image/image-builder.ts';
 import { supportsEligibleLeaders } from '../image/metadata-versions.ts';
 import { metadataVersionOf } from '../image/records.ts';
-import { canWriteTo, isActive } from './state.ts';
+import { canWriteQuicklyTo, canWriteTo, isActive } from './state.ts';
 
 /**
  * The metadata and configs that the controller uses to change partitions. Can include changes of the current request that are not in the
@@ -20,9 +20,9 @@ export interface MetadataView {
 
 /**
  * How to elect a partition leader.
- * - `online`: keeps the current leader if it is live and in sync, and its disk is not full. Otherwise elects the first live replica in the
- *   ISR. If the ISR is empty, elects a live replica in the ELR: the last known leader if possible, because it also has the records that
- *   were acknowledged with acks=1.
+ * - `online`: keeps the current leader if it is live and in sync, and its disk is neither full nor slow. Otherwise elects the first live
+ *   replica in the ISR. If the ISR is empty, elects a live replica in the ELR: the last known leader if possible, because it also has the
+ *   records that were acknowledged with acks=1.
  * - `preferred`: elects the first replica if it is in sync. Otherwise like `online`.
  * - `unclean`: like `online`. If no replica in the ISR or ELR is live, elects any live replica, which may lose records.
  */
@@ -134,6 +134,7 @@ export function changePartition(
   electLeader(draft, target.election === 'preferred', withElr, {
     mayLead,
     mayWrite: (id) => canWriteTo(topic.name, view.image.brokers.get(id)),
+    writesQuickly: (id) => canWriteQuicklyTo(topic.name, view.image.brokers.get(id)),
     isUncleanAllowed: () => (target.election === undefined ? isUncleanElectionEnabled(view, topic.name) : target.election === 'unclean'),
   });
   if (draft.isr.length >= needed) draft.elr = [];
@@ -171,6 +172,8 @@ interface ElectionRules {
    * True if the broker accepts records for this topic. A broker with a full disk does not, and becomes leader only if no other broker can.
    */
   readonly mayWrite: (brokerId: number) => boolean;
+  /** Like `mayWrite`, but false for a broker with a slow disk. */
+  readonly writesQuickly: (brokerId: number) => boolean;
   /**
    * True if unclean leader elections are enabled for the topic. Called only if no in-sync or eligible replica can lead, because the config
    * lookup is slow.
@@ -182,12 +185,13 @@ function electLeader(
   draft: MutablePartition,
   isPreferred: boolean,
   withElr: boolean,
-  { mayLead, mayWrite, isUncleanAllowed }: ElectionRules,
+  { mayLead, mayWrite, writesQuickly, isUncleanAllowed }: ElectionRules,
 ): void {
   const { isr, elr, replicas, lastKnownElr } = draft;
   const holdsAll = (id: number) => (isr.length === 0 ? elr : isr).includes(id) && mayLead(id);
   const candidates = [...(isPreferred ? [replicas[0]!] : []), draft.leader, ...lastKnownElr, ...replicas];
-  const clean = candidates.find((id) => holdsAll(id) && mayWrite(id)) ?? candidates.find(holdsAll);
+  const complete = candidates.filter(holdsAll);
+  const clean = complete.find(writesQuickly) ?? complete.find(mayWrite) ?? complete[0];
   if (clean !== undefined) {
     draft.leader = clean;
     if (isr.length > 0) return;

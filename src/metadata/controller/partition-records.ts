@@ -10,10 +10,11 @@ import {
   type MetadataView,
   type PartitionTarget,
 } from './partition-change.ts';
-import { canWriteTo, isActive } from './state.ts';
+import { isSlowReplicaNeeded } from './slow-replicas.ts';
+import { canWriteQuicklyTo, canWriteTo, isActive } from './state.ts';
 
 /**
- * Creates the initial state of a new partition. The first in-sync replica becomes the leader.
+ * Creates the initial state of a new partition. The first in-sync replica without a slow disk becomes the leader.
  * @param isr broker ids of the in-sync replicas, at least one
  */
 export function initialPartitionState(
@@ -26,7 +27,7 @@ export function initialPartitionState(
     isr: [...isr],
     removingReplicas: [],
     addingReplicas: [],
-    leader: isr[0]!,
+    leader: isr.find((id) => !image.brokers.get(id)?.hasSlowDisk) ?? isr[0]!,
     leaderRecoveryState: 0,
     uncleanLeaderEpoch: -1,
     tieredLogStartOffset: -1n,
@@ -77,6 +78,22 @@ export function removeCordonedBrokerFromIsrs(view: MetadataView, brokerId: numbe
     const others = isr.filter((id) => id !== brokerId);
     if (others.length === isr.length || canWrite(brokerId, name) || !others.some((id) => canWrite(id, name))) return undefined;
     return { isr: others };
+  });
+}
+
+/** Moves the leaderships of a broker with a slow disk to faster brokers, and removes it from every ISR that does not need it. */
+export function relieveSlowBroker(view: MetadataView, brokerId: number): Steps<MetadataRecord[]> {
+  const { image, configs } = view;
+  return changePartitions(view, (partition, { id: topicId, name }) => {
+    const { isr, leader } = partition;
+    if (!isr.includes(brokerId)) return undefined;
+    // Count only fast replicas. Otherwise the partition would lose a copy, and still be slow.
+    const othersInSync = isr.filter((id) => canWriteQuicklyTo(name, image.brokers.get(id))).length;
+    if (othersInSync === 0) return undefined;
+    const minInsyncReplicas = configs.minInsyncReplicas(image, name, partition.partition);
+    if (!isSlowReplicaNeeded(image, { brokerId, topicId, partition, othersInSync, minInsyncReplicas }))
+      return { isr: isr.filter((id) => id !== brokerId) };
+    return leader === brokerId ? { election: 'online' } : undefined;
   });
 }
 

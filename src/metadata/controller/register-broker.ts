@@ -51,6 +51,7 @@ export function* registerBroker(
     isMigratingZkBroker: false,
     directories: request.logDirs,
     cordonedDirectories: null,
+    hasSlowDisk: false,
   };
   const records = [...partitionChanges, brokerRecord(broker)];
   if (known === undefined)

@@ -3,6 +3,7 @@ import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { EffectiveConfigs } from '../configs/effective-configs.ts';
 import { areAllDirectoriesCordoned, type BrokerImage, type MetadataImage } from '../image/image.ts';
 import { isInternalTopic } from '../topic-names.ts';
+import type { DiskComparison } from './disk-comparison.ts';
 import type { ReplicaCounts } from './replica-counts.ts';
 import type { BrokerSessions } from './sessions.ts';
 
@@ -54,6 +55,7 @@ export interface ControllerState {
   readonly configs: EffectiveConfigs;
   readonly settings: ControllerSettings;
   readonly sessions: BrokerSessions;
+  readonly disks: DiskComparison;
   /** Replicas and preferred leaders per broker in `image`. A request that creates partitions must count the new partitions in a copy. */
   readonly replicaCounts: ReplicaCounts;
   readonly random: Random;
@@ -86,6 +88,11 @@ function canWrite(broker: BrokerImage | undefined): broker is BrokerImage {
  */
 export function canWriteTo(topic: string, broker: BrokerImage | undefined): boolean {
   return isInternalTopic(topic) ? isActive(broker) : canWrite(broker);
+}
+
+/** Like {@link canWriteTo}, but false for a broker with a slow disk. */
+export function canWriteQuicklyTo(topic: string, broker: BrokerImage | undefined): boolean {
+  return canWriteTo(topic, broker) && !broker?.hasSlowDisk;
 }
 
 /**

@@ -93,6 +93,7 @@ export class TestService {
       cordonedLogDirs: null,
       mayVote: true,
       logPositions: [],
+      typicalSyncMs: -1,
       ...changes,
     };
     return responseOrError(this.service.handle(brokerHeartbeatApi, request, 2));

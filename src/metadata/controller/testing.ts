@@ -140,6 +140,7 @@ export class TestCluster {
       offlineLogDirs?: string[];
       cordonedLogDirs?: string[];
       logPositions?: ReportedLog[];
+      typicalSyncMs?: number;
     } = {},
   ): BrokerHeartbeatResponseInput {
     const request = {
@@ -152,6 +153,7 @@ export class TestCluster {
       cordonedLogDirs: null,
       mayVote: true,
       logPositions: [],
+      typicalSyncMs: -1,
       ...changes,
     };
     return this.execute(finishSteps(brokerHeartbeat(this.controller, request, this.now)));

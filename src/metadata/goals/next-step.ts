@@ -4,7 +4,7 @@ import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { type Goals, goalRecords, readGoals, throttledRateOf } from '../configs/goals.ts';
 import { isReassigning, reassignmentRecord } from '../controller/alter-partition-reassignments.ts';
 import { balanceLeaders } from '../controller/elect-leaders.ts';
-import { type ControllerState, canWriteTo } from '../controller/state.ts';
+import { type ControllerState, canWriteQuicklyTo } from '../controller/state.ts';
 import { unregisterBroker } from '../controller/unregister-broker.ts';
 import { areAllDirectoriesCordoned } from '../image/image.ts';
 import { isPlanValid, type Plan, replicaLimit } from './plan.ts';
@@ -116,11 +116,13 @@ function openReplicationFactors({ image }: ControllerState, { replicationFactors
   return new Map([...replicationFactors].filter(isOpen));
 }
 
-/** True if a preferred leader is up, but not in sync yet. */
+/** True if a preferred leader can lead, but is not in sync yet. */
 function awaitsPreferredLeader({ image }: ControllerState): boolean {
   return image.topics
     .all()
     .some(({ name, partitions }) =>
-      partitions.some(({ leader, replicas: [first] }) => leader !== -1 && leader !== first && canWriteTo(name, image.brokers.get(first!))),
+      partitions.some(
+        ({ leader, replicas: [first] }) => leader !== -1 && leader !== first && canWriteQuicklyTo(name, image.brokers.get(first!)),
+      ),
     );
 }

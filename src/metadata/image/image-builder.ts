@@ -117,6 +117,7 @@ export class ImageBuilder {
           isMigratingZkBroker: value.isMigratingZkBroker,
           directories: value.logDirs,
           cordonedDirectories: value.cordonedLogDirs,
+          hasSlowDisk: value.hasSlowDisk,
         });
         break;
       }
@@ -139,6 +140,7 @@ export class ImageBuilder {
           inControlledShutdown: value.inControlledShutdown === 0 ? broker.inControlledShutdown : value.inControlledShutdown === 1,
           directories: value.logDirs.length === 0 ? broker.directories : value.logDirs,
           cordonedDirectories: value.cordonedLogDirs ?? broker.cordonedDirectories,
+          hasSlowDisk: value.hasSlowDisk === 0 ? broker.hasSlowDisk : value.hasSlowDisk === 1,
         });
         break;
       }

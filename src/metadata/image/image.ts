@@ -81,6 +81,8 @@ export interface BrokerImage {
   readonly directories: readonly string[];
   /** Ids of directories with a full or hung disk (KIP-1066); null if the broker does not report them. */
   readonly cordonedDirectories: readonly string[] | null;
+  /** True if the disk is much slower than those of the other brokers. The broker then leads, and is in an ISR, only where it is needed. */
+  readonly hasSlowDisk: boolean;
 }
 
 /** True if the disks of all data directories are full or hung (cordoned). The broker still serves reads. */

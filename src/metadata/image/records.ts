@@ -58,6 +58,7 @@ export function brokerRecord(broker: BrokerImage): MetadataRecord {
       inControlledShutdown: broker.inControlledShutdown,
       logDirs: [...broker.directories],
       cordonedLogDirs: broker.cordonedDirectories === null ? null : [...broker.cordonedDirectories],
+      hasSlowDisk: broker.hasSlowDisk,
     },
   };
 }

@@ -2,7 +2,7 @@
  * Tagged fields that only this project adds to Kafka's messages. Apache Kafka and its clients skip unknown tags. See
  * docs/reference/protocol-extensions.md.
  */
-import { array, bool, bytes, type Fields, int32, int64, string, struct, uuid } from '../schema/index.ts';
+import { array, bool, bytes, type Fields, int8, int32, int64, string, struct, uuid } from '../schema/index.ts';
 
 /** The lowest tag of a private field. Kafka numbers the tags of each struct from 0. */
 export const firstPrivateTag = 10_000;
@@ -52,6 +52,8 @@ export const brokerHeartbeatRequestExtensions = {
     },
     { versions: '0+', tag: 10_001 },
   ),
+  /** How long an fsync has recently taken; -1 if that is unknown. The controller compares it among the brokers. */
+  typicalSyncMs: int32({ versions: '0+', tag: 10_002, default: -1 }),
 };
 
 /** Fields of a Fetch request. */
@@ -112,6 +114,8 @@ export const describeLogDirsResultExtensions = {
     { partition: string(), startOffset: int64(), endOffset: int64(), undecidedOffset: int64() },
     { versions: '2+', tag: 10_005, ignorable: true },
   ),
+  /** See {@link registerBrokerRecordExtensions}. */
+  hasSlowDisk: bool({ versions: '2+', tag: 10_001, default: false, ignorable: true }),
 };
 
 /** Fields of an acknowledgement batch in a ShareAcknowledge request. */
@@ -134,6 +138,18 @@ export const describeQuorumPartitionExtensions = {
     },
     { versions: '2+', tag: 10_000, ignorable: true },
   ),
+};
+
+/** Fields of a RegisterBrokerRecord. */
+export const registerBrokerRecordExtensions = {
+  /** Whether the controller has found the broker's disk much slower than those of its peers. */
+  hasSlowDisk: bool({ tag: 10_000, default: false }),
+};
+
+/** Fields of a BrokerRegistrationChangeRecord. */
+export const brokerRegistrationChangeRecordExtensions = {
+  /** 1 marks the disk as slow, -1 clears the mark, 0 changes nothing. */
+  hasSlowDisk: int8({ tag: 10_000 }),
 };
 
 /** Fields of a PartitionRecord. */

@@ -1,4 +1,9 @@
-import { partitionChangeRecordExtensions, partitionRecordExtensions } from '../extensions/tagged-fields.ts';
+import {
+  brokerRegistrationChangeRecordExtensions,
+  partitionChangeRecordExtensions,
+  partitionRecordExtensions,
+  registerBrokerRecordExtensions,
+} from '../extensions/tagged-fields.ts';
 import {
   array,
   bool,
@@ -33,6 +38,7 @@ export const registerBrokerRecord = defineMessage({
     inControlledShutdown: bool({ versions: '1+', default: false }),
     logDirs: array(uuid(), { versions: '3+', tag: 0 }),
     cordonedLogDirs: array(uuid(), { versions: '4+', nullable: '4+', tag: 1, default: null }),
+    ...registerBrokerRecordExtensions,
   },
 });
 
@@ -243,6 +249,7 @@ export const brokerRegistrationChangeRecord = defineMessage({
     /** New list of log directories; empty if unchanged. */
     logDirs: array(uuid(), { versions: '2+', tag: 2 }),
     cordonedLogDirs: array(uuid(), { versions: '3+', nullable: '3+', tag: 3, default: null }),
+    ...brokerRegistrationChangeRecordExtensions,
   },
 });
 

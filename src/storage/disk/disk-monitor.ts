@@ -9,6 +9,8 @@ import { PendingSyncs } from './pending-syncs.ts';
 const slowSyncMs = 1000;
 /** A disk counts as hung when an fsync takes longer than this. */
 const hungSyncMs = 2500;
+const probeFileName = 'disk-probe';
+const probeAfterIdleMs = 500;
 
 /**
  * State of the disk of a data directory. `full` and `hung`: new records are rejected. `low` (little free space) and `slow`: only a warning
@@ -66,6 +68,11 @@ export class DiskMonitor {
     return { state: this.#state, path: this.#options.path, freeBytes, totalBytes };
   }
 
+  /** How long an fsync has recently taken; undefined if that is unknown, for example on an idle broker. */
+  get typicalSyncMs(): number | undefined {
+    return this.#syncs.sampler.typicalMs;
+  }
+
   /** Whether new records are rejected because the disk is full or hangs. */
   get rejectsRecords(): boolean {
     return !acceptsRecords(this.#state);
@@ -117,6 +124,21 @@ export class DiskMonitor {
   /** Runs an fsync, or a write that includes an fsync, and tracks how long it takes. */
   trackSync<T>(sync: () => Promise<T>): Promise<T> {
     return this.#syncs.track(sync);
+  }
+
+  /** Writes and syncs a small file if the disk is idle, so that {@link typicalSyncMs} stays known. */
+  probeIfIdle(): void {
+    if (this.rejectsRecords || this.#syncs.sampler.idleMs < probeAfterIdleMs) return;
+    const { disk, path, logger } = this.#options;
+    this.trackSync(async () => {
+      const file = disk.open(`${path}/${probeFileName}`, 'append-or-create');
+      try {
+        file.write([Uint8Array.of(1)], 0);
+        await file.sync();
+      } finally {
+        file.close();
+      }
+    }).catch((error: unknown) => logger.debug({ error: String(error) }, 'could not probe the disk; will retry'));
   }
 
   /**

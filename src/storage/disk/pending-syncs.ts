@@ -1,4 +1,5 @@
 import type { Clock } from '#platform';
+import { SyncSampler } from './sync-sampler.ts';
 
 /**
  * Maximum time between two readings of the clock that counts as fsync time. A longer gap usually means that the operating system has
@@ -8,6 +9,7 @@ const maxMeasuredGapMs = 1000;
 
 /** Tracks for how long the oldest pending fsync has been running. */
 export class PendingSyncs {
+  readonly sampler: SyncSampler;
   readonly #clock: Clock;
   readonly #pending = new Set<{ readonly startedAt: number }>();
   #runningMs = 0;
@@ -15,6 +17,7 @@ export class PendingSyncs {
 
   constructor(clock: Clock) {
     this.#clock = clock;
+    this.sampler = new SyncSampler(clock);
     this.#checkedAt = clock.monotonic();
   }
 
@@ -28,9 +31,14 @@ export class PendingSyncs {
   async track<T>(sync: () => Promise<T>): Promise<T> {
     const started = { startedAt: this.#now() };
     this.#pending.add(started);
+    const endSample = this.sampler.start();
+    let hasSucceeded = false;
     try {
-      return await sync();
+      const result = await sync();
+      hasSucceeded = true;
+      return result;
     } finally {
+      endSample(hasSucceeded);
       this.#pending.delete(started);
     }
   }

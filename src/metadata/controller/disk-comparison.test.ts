@@ -1,0 +1,93 @@
+import { expect, test } from 'vitest';
+import { goalRecords } from '../configs/goals.ts';
+import { judgeDisk } from './disk-comparison.ts';
+import { createReplicatedCluster, createTopicRequest, type TestCluster } from './testing.ts';
+
+/** Sends heartbeats with the fsync times of brokers 1, 2 and 3. Returns the brokers that are marked afterwards. */
+function report(cluster: TestCluster, seconds: number, times: readonly number[]): number[] {
+  for (let second = 0; second < seconds; second++) {
+    cluster.now += 1000;
+    for (const [index, typicalSyncMs] of times.entries()) cluster.heartbeat(index + 1, { typicalSyncMs });
+  }
+  return cluster.image.brokers.all().flatMap(({ id, hasSlowDisk }) => (hasSlowDisk ? [id] : []));
+}
+
+const partitionOf = (cluster: TestCluster, topic = 'orders') => cluster.image.topics.byName(topic)!.partitions[0]!;
+
+test.each([
+  { own: 150, peers: [2, 20], expected: 'slow' },
+  { own: 400, peers: [400, 2], expected: 'slow' },
+  { own: 400, peers: [undefined, 2], expected: 'slow' },
+  { own: 400, peers: [400, 300], expected: 'normal' },
+  { own: 400, peers: [400, 400, 400, 1], expected: 'normal' },
+  { own: 40, peers: [0, 0], expected: 'normal' },
+  { own: 2, peers: [undefined], expected: 'normal' },
+  { own: 400, peers: [], expected: 'normal' },
+  { own: 70, peers: [1, 1], expected: 'unknown' },
+  { own: 400, peers: [100, 100], expected: 'unknown' },
+  { own: 400, peers: [undefined], expected: 'unknown' },
+  { own: undefined, peers: [1, 1], expected: 'unknown' },
+])('a disk with fsyncs of $own ms is $expected among peers with $peers', ({ own, peers, expected }) => {
+  expect(judgeDisk(own, peers)).toBe(expected);
+});
+
+test.each([
+  { times: [400, 1, 1], minIsr: 2, replicas: [1, 2, 3], leader: 2, isr: [2, 3] },
+  { times: [400, 1, 1], minIsr: 3, replicas: [1, 2, 3], leader: 2, isr: [1, 2, 3] },
+  { times: [400, 1, 1], minIsr: 1, replicas: [1, 2], leader: 2, isr: [1, 2] },
+  { times: [400, 1, 1], minIsr: 1, replicas: [1], leader: 1, isr: [1] },
+  { times: [400, 400, 1], minIsr: 1, replicas: [1, 2, 3], leader: 3, isr: [2, 3] },
+  { times: [400, 400, 400], minIsr: 2, replicas: [1, 2, 3], leader: 1, isr: [1, 2, 3] },
+])('fsyncs of $times ms with min.insync.replicas=$minIsr leave leader $leader and ISR $isr', ({ times, minIsr, replicas, ...expected }) => {
+  const cluster = createReplicatedCluster({ 'min.insync.replicas': String(minIsr) });
+  cluster.reassign('orders', replicas);
+
+  report(cluster, 15, times);
+  cluster.balanceLeaders();
+
+  expect(partitionOf(cluster)).toMatchObject(expected);
+});
+
+test('short phases neither set nor clear the mark of a slow disk, and neither does a new controller', () => {
+  const cluster = createReplicatedCluster();
+  const [slow, fast] = [
+    [400, 1, 1],
+    [1, 1, 1],
+  ];
+
+  for (const times of [slow, fast, slow, [-1, 1, 1], slow]) expect(report(cluster, 10, times)).toEqual([]);
+  expect(report(cluster, 5, slow)).toEqual([1]);
+  cluster.replaceController();
+  for (const times of [fast, slow, fast]) expect(report(cluster, 25, times)).toEqual([1]);
+  expect(report(cluster, 10, fast)).toEqual([]);
+});
+
+test('old measurements of idle peers clear the mark of a slow disk, but never set it', () => {
+  const cluster = createReplicatedCluster();
+  report(cluster, 1, [60, 60, 60]);
+
+  expect(report(cluster, 20, [400, -1, -1])).toEqual([]);
+  expect(report(cluster, 20, [400, 60, 60])).toEqual([1]);
+  expect(report(cluster, 35, [60, -1, -1])).toEqual([]);
+});
+
+test('a broker with a slow disk leads no new partition', () => {
+  const cluster = createReplicatedCluster();
+  report(cluster, 15, [400, 1, 1]);
+
+  cluster.createTopics([createTopicRequest('bills', { replicationFactor: 3 })]);
+
+  expect(cluster.image.topics.byName('bills')!.partitions.map(({ leader }) => leader)).not.toContain(1);
+});
+
+test.each([
+  { retiring: 1, isr: [2, 3] },
+  { retiring: 3, isr: [1, 2, 3] },
+])('the ISR is $isr while broker 1 has a slow disk and broker $retiring retires', ({ retiring, isr }) => {
+  const cluster = createReplicatedCluster();
+  cluster.execute({ records: goalRecords(cluster.image, { retiring: [retiring] }), response: undefined });
+
+  report(cluster, 15, [400, 1, 1]);
+
+  expect(partitionOf(cluster).isr).toEqual(isr);
+});

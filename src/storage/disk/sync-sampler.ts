@@ -1,0 +1,60 @@
+import type { Clock } from '#platform';
+
+const minSampleIntervalMs = 250;
+const maxSamples = 9;
+/** The controller waits twice as long before it marks a disk as slow, so that the samples of one burst are not enough. */
+const maxSampleAgeMs = 6000;
+/** Interval of the timer that shows whether the event loop responds during a sample. */
+const tickMs = 20;
+/** Size of Node's thread pool. Further fsyncs wait in its queue. */
+const parallelSyncs = 4;
+
+/** Measures how long the disk takes for an fsync. Waiting for a busy event loop, or behind other fsyncs, does not count. */
+export class SyncSampler {
+  readonly #clock: Clock;
+  readonly #samples: { readonly endedAt: number; readonly durationMs: number }[] = [];
+  /** Infinity during a sample. */
+  #nextSampleAt = Number.NEGATIVE_INFINITY;
+  #completedSyncs = 0;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** The median of the recent samples; undefined if there are none. */
+  get typicalMs(): number | undefined {
+    const since = this.#clock.monotonic() - maxSampleAgeMs;
+    const durations = this.#samples.filter(({ endedAt }) => endedAt > since).map(({ durationMs }) => durationMs);
+    return durations.sort((a, b) => a - b)[(durations.length - 1) >> 1];
+  }
+
+  /** For how long a sample has been due, without an fsync to take it from. Negative if none is due. */
+  get idleMs(): number {
+    return this.#clock.monotonic() - this.#nextSampleAt;
+  }
+
+  /** Call this when an fsync starts, and the returned function when it ends. */
+  start(): (hasSucceeded: boolean) => void {
+    if (this.idleMs < 0) return this.#countSync;
+    this.#nextSampleAt = Number.POSITIVE_INFINITY;
+    const startedAt = this.#clock.monotonic();
+    const completedBefore = this.#completedSyncs;
+    let ticks = 0;
+    const timer = this.#clock.every(tickMs, () => ticks++);
+    return (hasSucceeded) => {
+      timer.cancel();
+      this.#countSync();
+      this.#nextSampleAt = startedAt + minSampleIntervalMs;
+      const endedAt = this.#clock.monotonic();
+      const elapsedMs = endedAt - startedAt;
+      const hasMissedMostTicks = elapsedMs > 2 * (ticks + 1) * tickMs;
+      if (!hasSucceeded || hasMissedMostTicks) return;
+      const rounds = Math.max(1, (this.#completedSyncs - completedBefore) / parallelSyncs);
+      if (this.#samples.push({ endedAt, durationMs: elapsedMs / rounds }) > maxSamples) this.#samples.shift();
+    };
+  }
+
+  readonly #countSync = (): void => {
+    this.#completedSyncs++;
+  };
+}
