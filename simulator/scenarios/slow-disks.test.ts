@@ -28,9 +28,11 @@ async function slowDownLeader(cluster: ScenarioCluster, syncMs: number, configs 
   const name = cluster.leaderOf('orders');
   const { status } = cluster.cluster.broker(cluster.followersOf('orders')[0]!)!;
   await write(cluster);
+  // The first writes of a journal take several fsyncs each, so a very slow disk would count as hung.
+  await write(cluster);
+  await cluster.runForMs(2000);
   cluster.world.node(name).disk.stallNext('sync', syncMs, { times: Number.POSITIVE_INFINITY });
-  // A very slow disk also hangs. Its broker is then fenced, and needs several fsyncs to find the next controller.
-  await writeUntil(cluster, 20_000 + 10 * syncMs, () => status.health().trouble?.includes('has a slow disk') === true);
+  await writeUntil(cluster, 30_000, () => status.health().trouble?.includes('has a slow disk') === true);
   return name;
 }
 

@@ -43,6 +43,7 @@ const registration = fc.record({
   inControlledShutdown: fc.boolean(),
   logDirs: uuids,
   cordonedLogDirs: fc.option(uuids),
+  hasSlowDisk: fc.boolean(),
 });
 
 const partition = fc.record({

@@ -73,7 +73,7 @@ export class CatchUp {
     const image = this.#options.image();
     const lagging = this.#laggingIn(image);
     if (!image.brokers.get(nodeId)?.hasSlowDisk) return lagging;
-    return lagging.filter(({ topic, partition }) => !partitions.replica(topic, partition)?.following?.hasCaughtUp);
+    return lagging.filter(({ topic, partition }) => partitions.replica(topic, partition)?.following?.contact !== 'caught up');
   }
 
   #hasBeenStuck(): boolean {

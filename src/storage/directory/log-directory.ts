@@ -183,7 +183,7 @@ export class LogDirectory {
       clock,
       path: this.path,
       logs: () => [...this.#usedLogs],
-      runDiskOperation: (act) => this.#health.runDiskOperation(() => this.monitor.trackSync(act)),
+      runDiskOperation: (act) => this.#health.runDiskOperation(() => this.monitor.trackSync(act, 'checkpoint')),
     });
     const { syncTimes } = this;
     const configuredBytes = options.journalFileBytes ?? 0;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { SimulatedDisk, silentLogger } from '#platform';
+import { SimulatedDisk, silentLogger, sleep } from '#platform';
 import { defaultLogConfig } from '../format/log-config.ts';
 import { NoSpaceError } from '../index.ts';
 import { batchOf, contentOf, createLog, openDirectory, startWorld, topicId, type World, waitForDisk } from '../testing.ts';
@@ -66,6 +66,27 @@ describe('disk monitor: fsyncs that do not complete', () => {
       'the disk of /data hangs: an fsync has been pending for 3 s',
       'the disk has recovered: new records are accepted again',
     ]);
+  });
+
+  test('a disk with fsyncs of 2 s does not hang, although checkpoints and queued fsyncs take twice as long', async () => {
+    const { world, monitor, changes, pass } = monitored();
+
+    for (const ms of [2000, 4000]) void monitor.trackSync(() => sleep(world.clock, ms));
+    await pass(4000);
+    void monitor.trackSync(() => sleep(world.clock, 4000), 'checkpoint');
+    await pass(4000);
+
+    expect(changes).toEqual([]);
+  });
+
+  test('unchanged checkpoints do not make an idle disk look fast', async () => {
+    const world = startWorld();
+    const { directory } = await createLog(world);
+    await world.clock.advance(60_000);
+
+    await directory.checkpoint();
+
+    expect(directory.monitor.typicalSyncMs).toBeUndefined();
   });
 
   test('a disk is not reported as slow after the operating system has suspended the broker during an fsync', async () => {

@@ -3,7 +3,7 @@ import { KafkaError } from '#protocol';
 import { NoSpaceError } from '../format/errors.ts';
 import { BallastFile } from './ballast-file.ts';
 import { FreeSpace } from './free-space.ts';
-import { PendingSyncs } from './pending-syncs.ts';
+import { PendingSyncs, type SyncKind } from './pending-syncs.ts';
 
 /** A disk counts as slow when an fsync takes longer than this. */
 const slowSyncMs = 1000;
@@ -122,8 +122,8 @@ export class DiskMonitor {
   }
 
   /** Runs an fsync, or a write that includes an fsync, and tracks how long it takes. */
-  trackSync<T>(sync: () => Promise<T>): Promise<T> {
-    return this.#syncs.track(sync);
+  trackSync<T>(sync: () => Promise<T>, kind: SyncKind = 'fsync'): Promise<T> {
+    return this.#syncs.track(sync, kind);
   }
 
   /** Writes and syncs a small file if the disk is idle, so that {@link typicalSyncMs} stays known. */
@@ -202,9 +202,9 @@ export class DiskMonitor {
   }
 
   #determineState(): DiskState {
-    const { oldestMs } = this.#syncs;
+    const { oldestMs, stalledMs } = this.#syncs;
     // A hung disk stays `hung` until its fsyncs are no longer slow. Otherwise the state could change back and forth.
-    if (oldestMs >= (this.#state === 'hung' ? slowSyncMs : hungSyncMs)) return 'hung';
+    if (this.#state === 'hung' ? oldestMs >= slowSyncMs : stalledMs >= hungSyncMs) return 'hung';
     if (this.#space.isFull) return 'full';
     if (oldestMs >= slowSyncMs) return 'slow';
     return this.#space.level === 'low' ? 'low' : 'ok';

@@ -7,11 +7,16 @@ import { SyncSampler } from './sync-sampler.ts';
  */
 const maxMeasuredGapMs = 1000;
 
+/** A `checkpoint` takes two fsyncs, or none if it is unchanged. So it says little about the speed of the disk. */
+export type SyncKind = 'fsync' | 'checkpoint';
+
 /** Tracks for how long the oldest pending fsync has been running. */
 export class PendingSyncs {
   readonly sampler: SyncSampler;
   readonly #clock: Clock;
-  readonly #pending = new Set<{ readonly startedAt: number }>();
+  readonly #pending = new Set<{ readonly startedAt: number; readonly kind: SyncKind }>();
+  /** When the oldest pending fsync last completed. */
+  #advancedAt = 0;
   #runningMs = 0;
   #checkedAt: number;
 
@@ -28,10 +33,22 @@ export class PendingSyncs {
     return 0;
   }
 
-  async track<T>(sync: () => Promise<T>): Promise<T> {
-    const started = { startedAt: this.#now() };
+  /** Like {@link oldestMs}, but per fsync, and without the wait for earlier ones. A queue that advances is slow, but does not hang. */
+  get stalledMs(): number {
+    const now = this.#now();
+    let ofCheckpoints = 0;
+    for (const { startedAt, kind } of this.#pending) {
+      const waitMs = now - Math.max(startedAt, this.#advancedAt);
+      if (kind === 'fsync') return Math.max(waitMs, ofCheckpoints);
+      ofCheckpoints = Math.max(ofCheckpoints, waitMs / 2);
+    }
+    return ofCheckpoints;
+  }
+
+  async track<T>(sync: () => Promise<T>, kind: SyncKind): Promise<T> {
+    const started = { startedAt: this.#now(), kind };
     this.#pending.add(started);
-    const endSample = this.sampler.start();
+    const endSample = kind === 'fsync' ? this.sampler.start() : this.sampler.countSync;
     let hasSucceeded = false;
     try {
       const result = await sync();
@@ -39,6 +56,7 @@ export class PendingSyncs {
       return result;
     } finally {
       endSample(hasSucceeded);
+      if (this.#pending.values().next().value === started) this.#advancedAt = this.#now();
       this.#pending.delete(started);
     }
   }

@@ -35,7 +35,7 @@ export class SyncSampler {
 
   /** Call this when an fsync starts, and the returned function when it ends. */
   start(): (hasSucceeded: boolean) => void {
-    if (this.idleMs < 0) return this.#countSync;
+    if (this.idleMs < 0) return this.countSync;
     this.#nextSampleAt = Number.POSITIVE_INFINITY;
     const startedAt = this.#clock.monotonic();
     const completedBefore = this.#completedSyncs;
@@ -43,7 +43,7 @@ export class SyncSampler {
     const timer = this.#clock.every(tickMs, () => ticks++);
     return (hasSucceeded) => {
       timer.cancel();
-      this.#countSync();
+      this.countSync();
       this.#nextSampleAt = startedAt + minSampleIntervalMs;
       const endedAt = this.#clock.monotonic();
       const elapsedMs = endedAt - startedAt;
@@ -54,7 +54,8 @@ export class SyncSampler {
     };
   }
 
-  readonly #countSync = (): void => {
+  /** Call this instead of {@link start} when an operation ends that is unsuitable as a sample. */
+  readonly countSync = (): void => {
     this.#completedSyncs++;
   };
 }

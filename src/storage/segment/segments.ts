@@ -764,6 +764,7 @@ export class Segments {
   async #syncFiles(files: readonly DiskFile[]): Promise<void> {
     const sync = (file: DiskFile) => (file instanceof BufferedFile ? file.writeAndSync() : fsync(file.path, () => file.sync()));
     const { monitor } = this.#host;
+    if (files.length === 0) return;
     if (files.length === 1) return monitor.trackSync(() => sync(files[0]!));
     // Wait for all fsyncs, even if one has failed, because a file must not be closed during an fsync.
     const outcomes = await monitor.trackSync(() => Promise.allSettled(files.map(sync)));
