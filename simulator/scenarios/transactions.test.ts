@@ -224,6 +224,31 @@ scenario(
   },
 );
 
+scenario('an idle transaction coordinator that other brokers cannot connect to hands over', threeBrokers, async (cluster) => {
+  const bench = await TransactionTestBench.createWithOrdersTopic(cluster, { partitions: 3 });
+  const producer = await bench.startProducer('payer');
+  const { replicas } = cluster.partitionImage('__transaction_state');
+  const hostOf = (id: number) => cluster.cluster.hostNameOf(id)!;
+  const others = replicas.filter((id) => hostOf(id) !== cluster.cluster.controller);
+  await cluster.startReassignment('__transaction_state', [...new Set([...others, ...replicas])]);
+  const coordinator = hostOf(others[0]!);
+  await cluster.waitUntil(() => bench.coordinatorOf('__transaction_state') === coordinator);
+  await cluster.runForMs(1000);
+  const partition = [0, 1, 2].find((index) => cluster.leaderOf('orders', index) !== coordinator)!;
+  const { network } = cluster.world;
+
+  for (const name of cluster.followersOf('__transaction_state')) {
+    network.setConditions({ dropsNewConnections: true }, name, coordinator);
+    network.reset(name, coordinator);
+  }
+  const cutAt = cluster.world.nowMs;
+  const value = await bench.runTransaction(producer, true, 'orders', partition);
+
+  expect(cluster.world.nowMs - cutAt).toBeLessThan(20_000);
+  network.setConditions({ dropsNewConnections: false });
+  expect(await bench.readAndCheckAll()).toEqual([value]);
+});
+
 scenario(
   'unused transactional ids expire, even if their tombstones do not fit in one batch (KAFKA-13099)',
   {

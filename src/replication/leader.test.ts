@@ -194,6 +194,21 @@ describe('ISR shrinkage', () => {
     expect(leader.proposeShrinkage(log({ logEndOffset: 11n }), 5 * lagMs + 1) !== undefined).toBe(result === 'leaves');
   });
 
+  test.each([
+    { when: 'both followers stay silent', expected: [2, 3] },
+    { when: 'it has only just noticed their silence', watchedMs: 1000 },
+    { when: 'it does not hear the controller either', context: { hasBrokerSession: () => false } },
+    { when: 'the followers are fenced', context: { mayJoinIsr: () => false } },
+    { when: 'the followers alone are too few', context: { minInsyncReplicas: () => 3 } },
+    { when: 'a follower has never fetched', fetched: [2] },
+  ])('the leader of an idle partition hands over to $expected when $when', ({ context, watchedMs = 5000, fetched = [2, 3], expected }) => {
+    const leader = createLeader({ isr: [1, 2, 3] }, context);
+    for (const id of fetched) recordFetch(leader, id, 0n, log({}));
+
+    expect(leader.proposeShrinkage(log({}), 60_000)).toBeUndefined();
+    expect(leader.proposeShrinkage(log({}), 60_000 + watchedMs)?.isr.map(({ brokerId }) => brokerId)).toEqual(expected);
+  });
+
   test('an in-sync follower that fetches below the high watermark leaves the ISR immediately, because it has lost committed records', () => {
     const leader = createLeader({ isr: [1, 2] });
     const ends = log({ logEndOffset: 10n, highWatermark: 8n });
@@ -236,6 +251,7 @@ function createLeader(leadership: Partial<Leadership>, context: Partial<LeaderCo
     nodeId,
     brokerEpoch: () => 100n,
     mayJoinIsr: () => true,
+    hasBrokerSession: () => true,
     slowReplicaRole: () => undefined,
     minInsyncReplicas: () => 1,
     replicaLagTimeMaxMs: lagMs,

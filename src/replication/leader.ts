@@ -43,6 +43,8 @@ export interface LeaderContext {
    * @param brokerEpoch default: that of its registration
    */
   mayJoinIsr(brokerId: number, brokerEpoch?: bigint): boolean;
+  /** Whether this broker's session with the controller is active, so that no other broker takes over its partitions. */
+  hasBrokerSession(): boolean;
   /** Whether a partition with this ISR needs a follower with a slow disk; undefined if the follower's disk is not slow. */
   slowReplicaRole(brokerId: number, partition: number, isr: readonly number[]): 'needed' | 'spare' | undefined;
   /** Returns the value of min.insync.replicas for a partition of this topic. */
@@ -82,6 +84,8 @@ export class Leader {
   #successor: (InSyncReplica & { readonly at: number }) | undefined;
   /** False after the controller has rejected a handover in this epoch. */
   #mayHandOver = true;
+  /** Since when this leader has seen without a break that all its followers are silent, although the controller hears them. */
+  #unreachableSince: number | undefined;
 
   constructor(leadership: Leadership, startOffset: bigint, context: LeaderContext, now: number) {
     this.epoch = leadership.leaderEpoch;
@@ -117,6 +121,11 @@ export class Leader {
   /** The follower to which this leader is about to hand the partition over. It must keep its log, so its fetches fail. */
   get successorId(): number | undefined {
     return this.#successor?.brokerId;
+  }
+
+  /** Whether {@link proposeShrinkage} suspects that no follower can connect, and should be called again soon. */
+  get seemsUnreachable(): boolean {
+    return this.#unreachableSince !== undefined;
   }
 
   /** Whether this leader can commit records without the controller: its ISR is large enough, and no member is silent. */
@@ -216,6 +225,7 @@ export class Leader {
    * broker. Then the leader leaves the ISR instead. The others are still in it, so they have all committed records.
    */
   proposeShrinkage(log: LogOffsets, now: number): IsrProposal | undefined {
+    const isUnreachable = this.#watchReachability(now);
     if (this.#isr.proposal !== undefined) return undefined;
     const hasLostRecords = (id: number) => {
       const offset = this.#followers.get(id)?.logEndOffset ?? -1n;
@@ -225,7 +235,7 @@ export class Leader {
       id === this.#context.nodeId ||
       (!hasLostRecords(id) && this.#followers.get(id)?.isCaughtUp(log.logEndOffset, now, this.#context.replicaLagTimeMaxMs) === true);
     const { isr } = this.#isr;
-    if (isr.every(stays)) return undefined;
+    if (isr.every(stays)) return isUnreachable ? this.#propose(isr.filter((id) => id !== this.#context.nodeId)) : undefined;
     const staying = isr.filter(stays);
     const isWritable = staying.length >= this.#context.minInsyncReplicas(this.#partition);
     const cutOff = isr.filter((id) => !stays(id) && !hasLostRecords(id) && this.#isSilent(id, now) && this.#context.mayJoinIsr(id));
@@ -277,8 +287,28 @@ export class Leader {
     );
   }
 
-  #isSilent(id: number, now: number): boolean {
-    return now - (this.#followers.get(id)?.lastContactAt ?? now) > this.#context.maxSilenceMs;
+  /**
+   * Whether no follower has connected for replica.lag.time.max.ms, and the followers could accept writes alone. No follower of an idle
+   * partition lags. But a transaction coordinator can be idle only because other brokers cannot connect to it.
+   */
+  #watchReachability(now: number): boolean {
+    const context = this.#context;
+    const others = this.isr.filter((id) => id !== context.nodeId);
+    // A follower that has never fetched may still be creating its log.
+    const isCutOff = (id: number) => this.#isSilent(id, now) && this.#followers.get(id)!.logEndOffset >= 0n && context.mayJoinIsr(id);
+    const canTakeOver = others.every(isCutOff) && others.length >= Math.max(2, context.minInsyncReplicas(this.#partition));
+    if (!canTakeOver || !this.#mayHandOver || !context.hasBrokerSession()) {
+      this.#unreachableSince = undefined;
+      return false;
+    }
+    // Watch for longer than a session. Followers then fetch again if this process was only paused, and are fenced if they are dead.
+    this.#unreachableSince ??= now;
+    const isConfirmed = now - this.#unreachableSince > 1.5 * context.maxSilenceMs;
+    return isConfirmed && others.every((id) => this.#isSilent(id, now, context.replicaLagTimeMaxMs));
+  }
+
+  #isSilent(id: number, now: number, forMs = this.#context.maxSilenceMs): boolean {
+    return now - (this.#followers.get(id)?.lastContactAt ?? now) > forMs;
   }
 
   #propose(isr: readonly number[]): IsrProposal {

@@ -62,8 +62,6 @@ export interface PartitionDependencies extends LeaderContext {
   readonly traffic: TopicTraffic;
   readonly highWatermarks?: HighWatermarkHold;
   readonly tiering?: TieringDependencies | undefined;
-  /** Whether this broker's session with the controller is active, so that no other broker takes over its partitions. */
-  hasBrokerSession(): boolean;
   /** Why this broker accepts no records for a partition that it leads; undefined if it does. */
   explainReadOnly?: ((partition: Partition, step: 'append' | 'acknowledge') => string | undefined) | undefined;
   /** Whether `brokerEpoch` is the epoch of the current broker registration in the metadata. */

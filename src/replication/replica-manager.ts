@@ -603,7 +603,7 @@ export class ReplicaManager {
       const isDue = index++ % checksPerIdleCheck === 0;
       const { failure } = partition.log;
       if (failure instanceof CorruptLogError) this.#takeReplicaOffline(partition, failure);
-      else if (isDue || partition.isWaitingForFollowers) partition.tick();
+      else if (isDue || partition.isWaitingForFollowers || partition.leader?.seemsUnreachable) partition.tick();
       const pause = scheduler.pause();
       if (pause !== undefined) await pause;
     }

@@ -29,7 +29,14 @@ export interface Situation {
 export const situations: readonly Situation[] = [
   { id: 'leader', title: 'leader isolated', target: 'leader', peers: ['controller', 'other'], mustResume: true },
   { id: 'controller', title: 'controller isolated', target: 'controller', peers: ['leader', 'other'], mustResume: true },
-  { id: 'one-way', title: 'leader accepts no connections', target: 'leader', peers: ['controller', 'other'], isOneWay: true },
+  {
+    id: 'one-way',
+    title: 'leader accepts no connections',
+    target: 'leader',
+    peers: ['controller', 'other'],
+    isOneWay: true,
+    mustResume: true,
+  },
   { id: 'apart', title: 'two brokers apart', target: 'leader', peers: ['other'] },
 ];
 
