@@ -1,6 +1,8 @@
+import { fsyncSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { Socket } from 'node:net';
 import { getSystemErrorName } from 'node:util';
+import { isMainThread } from 'node:worker_threads';
 
 /** Functions of the C library that Node does not offer. */
 export interface Libc {
@@ -34,6 +36,7 @@ const mapFailed = -1;
 
 let libc: Libc | undefined;
 let isLoaded = false;
+let isExitGuarded = false;
 
 /** Returns the file descriptor of a socket, from a private field of Node. Undefined on Windows, and after the socket was closed. */
 export function descriptorOf(socket: Socket & { readonly _handle?: { readonly fd?: number } | null }): number | undefined {
@@ -111,6 +114,28 @@ function bindLibc(): Libc | undefined {
  * Other platforms either have no `sendfile`, or one with other parameters.
  */
 export function requireKoffi(): Koffi | undefined {
+  const koffi = requireNativePackage();
+  if (koffi !== undefined && isMainThread && !isExitGuarded) {
+    isExitGuarded = true;
+    process.on('exit', (code) => {
+      // Skip koffi's destructors if they would deadlock. They fsync stderr, and report a failure on stderr while they hold its lock.
+      if (failsToSyncStderr()) koffi.load(null).func('_exit', 'void', ['int'])(code);
+    });
+  }
+  return koffi;
+}
+
+/** True if stderr is closed, or is a file on a failed disk. Pipes and terminals only lack fsync. */
+function failsToSyncStderr(): boolean {
+  try {
+    fsyncSync(2);
+    return false;
+  } catch (error) {
+    return !['EINVAL', 'ENOTSUP'].includes((error as NodeJS.ErrnoException).code ?? '');
+  }
+}
+
+function requireNativePackage(): Koffi | undefined {
   if (process.platform !== 'linux') return undefined;
   if (process.arch === 'x64') return createRequire(import.meta.url)('@koromix/koffi-linux-x64') as Koffi;
   if (process.arch === 'arm64') return createRequire(import.meta.url)('@koromix/koffi-linux-arm64') as Koffi;
