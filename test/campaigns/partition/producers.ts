@@ -1,9 +1,8 @@
-import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Program } from '#cli/testing.ts';
 import { type Program as ClientProgram, javaProgram, pythonProgram } from '../../compatibility/clients/programs.ts';
 import { RemoteProducer } from '../../compatibility/clients/transactions/remote-producer.ts';
 import type { History, PendingSend } from '../../support/history/index.ts';
+import { PipedProducer } from '../../support/load/piped-producer.ts';
 
 export const topic = 'partition';
 export const partitions = [0, 1, 2];
@@ -52,24 +51,16 @@ function recordSend({ name, isIdempotent }: Producer, history: History, partitio
 
 /** Sends at a fixed rate, without waiting for acknowledgements. */
 async function writePlain(producer: Producer, { bootstrap, history, cleanup, isStopping }: ProducerContext): Promise<void> {
-  const child = new Program(producer.program!.command, [...producer.program!.before, bootstrap, topic]);
-  cleanup.defer(() => child.signal('SIGKILL'));
-  const pending = new Map<string, PendingSend>();
-  createInterface({ input: child.process.stdout! }).on('line', (line) => {
-    const [value, outcome, offset] = line.split(' ');
-    if (outcome === 'ok') pending.get(value!)?.acknowledged(Number(offset));
-    else pending.get(value!)?.unknown(line);
-  });
-  while (!isStopping() && child.process.exitCode === null) {
+  const piped = new PipedProducer(producer.program!.command, [...producer.program!.before, bootstrap, topic]);
+  cleanup.defer(() => piped.program.signal('SIGKILL'));
+  while (!isStopping() && piped.program.process.exitCode === null) {
     for (const partition of partitions) {
       const { value, send } = recordSend(producer, history, partition);
-      pending.set(value, send);
-      child.type(`${partition} ${value}\n`);
+      piped.send(partition, value, send);
     }
     await sleep(intervalMs);
   }
-  child.endInput();
-  if ((await child.ended) !== 0) throw new Error(`the process exited with ${await child.ended}\n${child.errors.slice(-2000)}`);
+  await piped.close();
 }
 
 /** Writes one record per partition in each transaction. Replaces the producer after a fatal error, as an application must. */

@@ -5,6 +5,7 @@ import { LoadClients } from '../../support/load/clients.ts';
 import { untilRead } from '../../support/load/retry.ts';
 import { until } from '../../support/until.ts';
 import { Ledger } from './ledger.ts';
+import { LibrdkafkaRecords } from './librdkafka.ts';
 import { type PoweredCluster, timeoutMs } from './powered-cluster.ts';
 import { CommittedOffsets, CompactedTable, Control, NewTopics, Transactions, type Workload } from './workloads.ts';
 
@@ -30,6 +31,7 @@ export async function runPowerCuts(cluster: PoweredCluster, { cuts, seed, progre
   const control = new Control(clients);
   const workloads: Workload[] = [
     new Ledger(clients, random.fork('ledger')),
+    new LibrdkafkaRecords(clients.createKafkaClient(), cluster.brokers.bootstrap, progress),
     new CompactedTable(clients, random.fork('table')),
     new Transactions(clients),
     new CommittedOffsets(clients),

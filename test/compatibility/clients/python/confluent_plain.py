@@ -5,7 +5,7 @@ import threading
 
 from confluent_kafka import Producer
 
-producer = Producer({"bootstrap.servers": sys.argv[1]})
+producer = Producer({"bootstrap.servers": sys.argv[1], **dict(setting.split("=", 1) for setting in sys.argv[3:])})
 
 
 def delivered(error, message) -> None:
