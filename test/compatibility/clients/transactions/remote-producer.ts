@@ -19,6 +19,8 @@ export class RemoteProducer {
 
   private constructor(child: ChildProcess, lines: Interface) {
     this.#child = child;
+    // The response to a command reports that the process has exited. An unhandled EPIPE would end the caller before its cleanup.
+    child.stdin!.on('error', () => {});
     this.#lines = lines[Symbol.asyncIterator]();
     this.#stderr = collectOutput(child, 'stderr');
   }
