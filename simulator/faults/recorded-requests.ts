@@ -45,12 +45,17 @@ export class RequestRecorder {
   }
 }
 
-/** Sends a request again over a new connection and ignores the response. */
-export function resendRequest(world: SimulatedWorld, { to, bytes }: Pick<CapturedRequest, 'to' | 'bytes'>): void {
+/** Sends a request again over a new connection with the same login, and ignores the response. */
+export function resendRequest(world: SimulatedWorld, { to, bytes, login }: CapturedRequest): void {
   const connection = world.node(resendingHost).platform.network.connect(to);
-  connection.onData(() => connection.destroy());
+  // Wait for the response to the login. A broker handles an earlier request as that of a client.
+  const unsent = login.length === 0 ? [] : [bytes];
+  connection.onData(() => {
+    if (login.length === 0) connection.destroy();
+    else if (unsent.length > 0) connection.write(unsent.splice(0));
+  });
   connection.onClose(() => {});
-  connection.write([bytes]);
+  connection.write(login.length === 0 ? [bytes] : [...login]);
   world.after(5000, () => connection.destroy());
 }
 

@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
-import type { Address } from '#platform';
 import { CorruptLogError } from '#storage';
+import { type CapturedRequest, RequestCapture } from '../faults/captured-requests.ts';
 import { resendRequest } from '../faults/recorded-requests.ts';
 import { scenario } from './scenario.ts';
 import type { ScenarioCluster } from './scenario-cluster.ts';
@@ -32,17 +32,10 @@ async function createPartitionOutsideController(cluster: ScenarioCluster) {
 }
 
 /** Calls `onRequest` for each request of one API from one broker to another. */
-function captureRequests(
-  cluster: ScenarioCluster,
-  apiKey: number,
-  from: string,
-  to: string,
-  onRequest: (request: { to: Address; bytes: Buffer }) => void,
-) {
-  cluster.world.network.intercept = (sender, receiver, bytes) => {
-    const matches = sender.host === from && receiver.host === to && bytes.length > 12 && bytes.readInt16BE(4) === apiKey;
-    if (matches) onRequest({ to: receiver, bytes });
-  };
+function captureRequests(capture: RequestCapture, apiKey: number, from: string, to: string, onRequest: (request: CapturedRequest) => void) {
+  capture.listen((request) => {
+    if (request.from.host === from && request.to.host === to && request.apiKey === apiKey) onRequest(request);
+  });
 }
 
 const isInSync = (cluster: ScenarioCluster, name: string, partition: number) =>
@@ -52,8 +45,7 @@ scenario(
   'the high watermark does not exceed the log end offset of a replica that is joining the ISR (KAFKA-9672, P3)',
   fiveBrokers,
   async (cluster) => {
-    // The simulated network calls `intercept` only for connections that are opened after `intercept` was set, so set it early.
-    cluster.world.network.intercept = () => {};
+    const capture = new RequestCapture(cluster.world);
     const { partition, controller, leader, second } = await createPartitionOutsideController(cluster);
     await cluster.produce('orders', 'idempotent-1:0:before', partition);
     cluster.crash(second);
@@ -61,7 +53,7 @@ scenario(
     await cluster.produce('orders', 'idempotent-1:1:without it', partition);
 
     let isAsked = false;
-    captureRequests(cluster, alterPartitionKey, leader, controller, () => {
+    captureRequests(capture, alterPartitionKey, leader, controller, () => {
       if (isAsked || cluster.replicaOn(leader, 'orders', partition).leader?.proposal === undefined) return;
       isAsked = true;
       cluster.disconnect(leader, second);
@@ -106,10 +98,10 @@ scenario(
   'a restarted follower does not join the ISR because of a delayed fetch request from before the restart (KAFKA-15221, P6)',
   { ...fiveBrokers, properties: { ...brokerProperties, 'log.flush.mode': 'os' } },
   async (cluster) => {
-    cluster.world.network.intercept = () => {};
+    const capture = new RequestCapture(cluster.world);
     const { partition, leader, second } = await createPartitionOutsideController(cluster);
-    const fetches: { to: Address; bytes: Buffer }[] = [];
-    captureRequests(cluster, fetchKey, second, leader, (request) => fetches.push(request));
+    const fetches: CapturedRequest[] = [];
+    captureRequests(capture, fetchKey, second, leader, (request) => fetches.push(request));
     for (let i = 0; i < 5; i++) await cluster.produce('orders', `idempotent-1:${i}:`, partition);
 
     cluster.cutPower(second, 'strict');
@@ -130,13 +122,13 @@ scenario(
   'a follower with a corrupt log stays out of the ISR, even if its fetch request from before the corruption arrives late (P6)',
   fiveBrokers,
   async (cluster) => {
-    cluster.world.network.intercept = () => {};
+    const capture = new RequestCapture(cluster.world);
     const { partition, leader, second } = await createPartitionOutsideController(cluster);
     for (let i = 0; i < 5; i++) await cluster.produce('orders', `idempotent-1:${i}:`, partition);
     cluster.crash(second);
     await cluster.waitUntil(() => !isInSync(cluster, second, partition));
-    const fetches: { to: Address; bytes: Buffer }[] = [];
-    captureRequests(cluster, fetchKey, second, leader, (request) => fetches.push(request));
+    const fetches: CapturedRequest[] = [];
+    captureRequests(capture, fetchKey, second, leader, (request) => fetches.push(request));
     cluster.start(second);
     await cluster.waitUntil(() => isInSync(cluster, second, partition));
 
