@@ -17,6 +17,7 @@ export default {
     'test/compatibility/golden/our-batches.ts',
     // Programs that tests and benchmarks start.
     'benchmarks/{bare-event-server,build-bundle,embedded-process,load/bare-server,services/cluster-process}.ts',
+    'simulator/mutants/set-up-file.ts',
     'test/campaigns/chaos/dial-through-links.ts',
     'test/campaigns/fuzz/event-loop-monitor.ts',
     'test/campaigns/services/node/suite.ts',

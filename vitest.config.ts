@@ -72,7 +72,7 @@ export default defineConfig({
     hookTimeout: 60_000,
     // Timeouts only end a hang. The default of 1 s would fail on a busy machine.
     expect: { poll: { timeout: 30_000 } },
-    setupFiles: ['test/support/set-up-file.ts'],
+    setupFiles: ['test/support/set-up-file.ts', ...(process.env['MUTANT'] ? ['simulator/mutants/set-up-file.ts'] : [])],
     pool: 'forks',
     maxWorkers: 2,
     // The table of .ci/run shows only the message of an assertion. By default, it has 40 characters of each value.

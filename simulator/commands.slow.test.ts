@@ -25,7 +25,14 @@ const shortenedCommands: readonly { shown: RegExp; instead: string; code: number
   { shown: /^--plan FILE --trace$/, instead: '--plan plan.json --trace', code: 0, says: /^seed 5: passed; /m },
   { shown: /^--check-determinism 20$/, instead: '--check-determinism 1 --from 5', code: 0, says: /^2 passed, 0 failed$/m },
   { shown: /^--mutant NAME$/, instead: '--mutant respond-before-sync --seeds 1', code: 1, says: /^FAILED seeds: 1$/m },
-  { shown: /^--mutants$/, instead: '--mutants --mutant respond-before-sync', code: 0, says: /^\| `respond-before-sync` \|/m },
+  { shown: /^--mutants$/, instead: '--mutants --mutant no-aborted-list', code: 0, says: /^no-aborted-list: caught by T2 /m },
+  {
+    shown: /^--find-witness --mutant NAME --workload KIND$/,
+    // No plan catches this mutant, so the command stores nothing.
+    instead: '--find-witness --mutant http-sends-again --workload queues --seeds 0',
+    code: 1,
+    says: /^No witness found/m,
+  },
   { shown: /^--workload transactions --seeds 300$/, instead: '--workload transactions --seeds 1', code: 0, says: /^1 passed, 0 failed$/m },
 ];
 const simulate = 'node simulator/main.ts ';

@@ -1,12 +1,13 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { diskPersonalityNames } from '#platform';
-import { printMutantTable } from './command/mutant-table.ts';
+import { findWitness } from './command/find-witness.ts';
+import { replayWitnesses } from './command/replay-witnesses.ts';
 import { runManySeeds } from './command/run-many.ts';
 import { runOnePlan } from './command/run-one.ts';
 import { runShrinkCommand } from './command/run-shrink.ts';
 import { runWorkerProcess } from './command/seed-workers.ts';
-import { mutants, mutantsOfWorkload } from './mutants/index.ts';
+import { mutants } from './mutants/index.ts';
 import { drawPlan } from './plan/draw-plan.ts';
 import { type WorkloadKind, workloadKinds } from './plan/plan.ts';
 import { readPlan } from './plan/plan-file.ts';
@@ -20,12 +21,13 @@ const usage = `npm run simulate -- [options]
   --from S               first seed (default 1)
   --check-determinism N  run each of N seeds twice and compare the two runs
   --seed S               run only seed S
-  --plan FILE            run the plan in FILE
+  --plan FILE            run the plan in FILE. With --seed, use seed S for the details that a plan leaves open
   --trace                print the timeline (with --seed or --plan)
   --shrink               find a smaller plan that fails in the same way (with --seed or --plan)
   --jobs N               number of processes (default: the number of cores)
   --mutant NAME          add this deliberate bug to the code in src/ first
-  --mutants              run the workload with each deliberate bug, or only with those of --mutant, and print how many seeds it takes to detect it (at most --seeds, default 1000)
+  --mutants              check that each deliberate bug is still caught by its stored witness. With --mutant A,B, check only these
+  --find-witness         find and store a plan that catches --mutant. Tries --plan, or the stored plans of --workload and then --seeds new ones
   Mutants: ${Object.keys(mutants).join(', ')}
 Exits with 0 if all seeds pass. Otherwise exits with 1 and prints the failed seeds.`;
 
@@ -42,6 +44,7 @@ const { values } = parseArgs({
     jobs: { type: 'string' },
     mutant: { type: 'string' },
     mutants: { type: 'boolean' },
+    'find-witness': { type: 'boolean' },
     workload: { type: 'string', default: 'records' },
     disk: { type: 'string' },
     worker: { type: 'boolean' },
@@ -76,26 +79,25 @@ async function runWorkload(workload: WorkloadKind): Promise<number> {
   if (disk !== values.disk) return printUsageError(`--disk=${values.disk} is unknown. Use one of ${diskPersonalityNames.join(', ')}.`);
   for (const name of mutant?.split(',') ?? [])
     if (!(name in mutants)) return printUsageError(`--mutant=${name} is unknown. All mutants are listed below.`);
-  if (values.mutants) {
-    const names = mutant?.split(',') ?? mutantsOfWorkload[workload];
-    return printMutantTable({
-      workload,
-      names,
-      from: parseWholeNumber('from', values.from ?? '1'),
-      most: parseWholeNumber('seeds', values.seeds ?? '1000'),
-      jobs: parseWholeNumber('jobs', values.jobs ?? String(availableParallelism())),
-    });
+  if (values.mutants) return replayWitnesses(mutant?.split(',') ?? Object.keys(mutants));
+  if (mutant?.includes(',')) return printUsageError(`--mutant=${mutant} names several mutants. Name one, or add --mutants.`);
+  const from = parseWholeNumber('from', values.from ?? '1');
+  const seeds = parseWholeNumber('seeds', values.seeds ?? '100');
+  if (values['find-witness']) {
+    if (mutant === undefined) return printUsageError('--find-witness needs --mutant.');
+    return findWitness(mutant, { path: values.plan, workload, disk, from, seeds });
   }
   if (mutant !== undefined) mutants[mutant]!.plant();
   if (values.worker) return runWorkerProcess(workload, disk);
   const jobs = parseWholeNumber('jobs', values.jobs ?? String(availableParallelism()));
-  const from = parseWholeNumber('from', values.from ?? '1');
   if (values.seed !== undefined || values.plan !== undefined) {
+    const seed = values.seed === undefined ? undefined : parseWholeNumber('seed', values.seed);
     const plan =
       values.plan === undefined
-        ? drawPlan(parseWholeNumber('seed', values.seed!), workload, disk)
-        : { ...readPlan(values.plan), ...(disk && { disk }) };
-    const again = `npm run simulate -- ${workload === 'records' ? '' : `--workload ${workload} `}${disk ? `--disk ${disk} ` : ''}${values.plan === undefined ? `--seed ${values.seed}` : `--plan ${values.plan}`}${mutant === undefined ? '' : ` --mutant ${mutant}`}`;
+        ? drawPlan(seed!, workload, disk)
+        : { ...readPlan(values.plan), ...(disk && { disk }), ...(seed !== undefined && { seed }) };
+    const options = Object.entries({ workload: workload === 'records' ? undefined : workload, disk, plan: values.plan, seed, mutant });
+    const again = `npm run simulate --${options.map(([name, value]) => (value === undefined ? '' : ` --${name} ${value}`)).join('')}`;
     return values.shrink ? runShrinkCommand(plan) : runOnePlan(plan, { trace: values.trace ?? false, again });
   }
   if (values['check-determinism'] !== undefined)
@@ -110,7 +112,7 @@ async function runWorkload(workload: WorkloadKind): Promise<number> {
     });
   if (values.hours !== undefined)
     return runManySeeds({ workload, disk, from, seeds: Number.MAX_SAFE_INTEGER, forMs: Number(values.hours) * 3_600_000, jobs, mutant });
-  return runManySeeds({ workload, disk, from, seeds: parseWholeNumber('seeds', values.seeds ?? '100'), jobs, mutant });
+  return runManySeeds({ workload, disk, from, seeds, jobs, mutant });
 }
 
 function parseWholeNumber(name: string, text: string): number {

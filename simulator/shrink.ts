@@ -138,6 +138,6 @@ function countParts({ faults, workload }: Plan): number {
 }
 
 /** Identifies a failure by its invariant, or by its message without numbers. */
-function identifyFailure(failure: Error): string {
+export function identifyFailure(failure: Error): string {
   return failure instanceof Violation ? failure.invariant : failure.message.replaceAll(/\d+/g, '#').slice(0, 80);
 }

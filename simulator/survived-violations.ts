@@ -10,7 +10,8 @@ export function reportSurvivedViolations(log: Logger, report: (violation: Error)
     error: (fields, message) => {
       log.error(fields, message);
       const text = `${message}: ${'error' in fields ? String(fields.error) : ''}`;
-      if (violationPattern.test(text)) report(new Error(text));
+      const stack = 'stack' in fields ? fields.stack : undefined;
+      if (violationPattern.test(text)) report(Object.assign(new Error(text), stack && { stack }));
     },
     child: (fields) => reportSurvivedViolations(log.child(fields), report),
   };

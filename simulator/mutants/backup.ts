@@ -1,5 +1,6 @@
 import { Bucket, Catalog, RestorePoint } from '#bucket';
 import { MemoryObjectStore, type StoredObject } from '#platform';
+import { batchesIn } from '#protocol';
 import { HighWatermarkHold } from '#replication/high-watermark-hold.ts';
 import { PartitionLog } from '#storage/log/partition-log.ts';
 import { type Mutant, replaceMethod } from './mutant.ts';
@@ -64,6 +65,20 @@ export const backupMutants: Readonly<Record<string, Mutant>> = {
         (write) =>
           function (this: Bucket, ...parameters: unknown[]) {
             return write.apply(this, parameters).catch(() => true);
+          },
+      );
+    },
+  },
+  'restore-drops-batches': {
+    breaks: 'a restore, like a follower, appends only the first batch of each download',
+    plant() {
+      replaceMethod(
+        PartitionLog.prototype,
+        'appendAsFollower',
+        (append) =>
+          function (this: PartitionLog, records: Buffer, ...rest: unknown[]) {
+            const [first] = batchesIn(records);
+            return append.call(this, first?.buffer ?? records, ...rest);
           },
       );
     },

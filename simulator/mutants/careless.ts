@@ -10,13 +10,13 @@ import { findingRows, PartitionLog } from '#storage';
 import { LastRun } from '#storage/recovery/last-run.ts';
 import { BrokerClient } from '#transport';
 import { FrameSplitter } from '#transport/frame-splitter.ts';
-import { type Mutant, replaceGetter, replaceMethod } from './mutant.ts';
+import { type Mutant, replaceGetter, replaceMethod, replaceValue } from './mutant.ts';
 
 /** Rules that this broker once had, and that only the careless workload shows to be wrong. */
 export const carelessMutants: Readonly<Record<string, Mutant>> = {
   'founders-do-not-wait': {
     breaks: 'a majority of new brokers founds a cluster 400 ms after it has met',
-    plant: () => void Object.assign(defaultRaftConfig, { formationGraceMs: 400 }),
+    plant: () => replaceValue(defaultRaftConfig, 'formationGraceMs', 400),
   },
   'only-voter-does-not-ask': {
     breaks: 'a broker that is the only voter in its log leads at once, whatever its peers know',
@@ -55,7 +55,7 @@ export const carelessMutants: Readonly<Record<string, Mutant>> = {
   'loss-per-broker': {
     breaks: 'a loss in one partition, or a missing checkpoint file, counts for all partitions of a broker, and any replica leads then',
     plant() {
-      Object.assign(findingRows.missingRecoveryPoints, { mayLoseRecords: true });
+      replaceValue(findingRows.missingRecoveryPoints, 'mayLoseRecords', true);
       replaceMethod(LastRun.prototype, 'markLost', () => LastRun.prototype.markOutdated);
       replaceMethod(
         ReplicaManager.prototype,
@@ -78,7 +78,7 @@ export const carelessMutants: Readonly<Record<string, Mutant>> = {
   'first-segment-sets-log-start': {
     breaks: 'a log without hints starts at its first segment, and the followers delete what is before it',
     plant() {
-      Object.assign(findingRows.unknownLogStart, { mayLoseRecords: false });
+      replaceValue(findingRows.unknownLogStart, 'mayLoseRecords', false);
       replaceGetter(PartitionLog.prototype, 'isStartGuessed', () => () => false);
     },
   },

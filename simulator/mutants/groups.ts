@@ -47,6 +47,7 @@ export const groupMutants: Readonly<Record<string, Mutant>> = {
   'static-members-twice': {
     breaks: 'a restarted static member does not fence its previous incarnation',
     plant() {
+      const previousMember = new Map<string, string>();
       replaceMethod(
         ClassicGroup.prototype,
         'replaceStaticMember',
@@ -117,6 +118,7 @@ export const groupMutants: Readonly<Record<string, Mutant>> = {
   'groups-with-members-are-deleted': {
     breaks: 'a group with members can be deleted, with all its committed offsets',
     plant() {
+      let isBeingDeleted = false;
       replaceMethod(
         GroupCoordinator.prototype,
         'deleteGroup',
@@ -148,6 +150,3 @@ export const groupMutants: Readonly<Record<string, Mutant>> = {
     },
   },
 };
-
-const previousMember = new Map<string, string>();
-let isBeingDeleted = false;

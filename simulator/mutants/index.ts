@@ -1,4 +1,3 @@
-import type { WorkloadKind } from '../plan/plan.ts';
 import { backupMutants } from './backup.ts';
 import { carelessMutants } from './careless.ts';
 import { cleanerMutants } from './cleaner.ts';
@@ -13,6 +12,7 @@ import { producerMutants } from './producers.ts';
 import { queueMutants } from './queues.ts';
 import { redeployMutants } from './redeploy.ts';
 import { replicationMutants } from './replication.ts';
+import { responseMutants } from './responses.ts';
 import { schemasMutants } from './schemas.ts';
 import { storageMutants } from './storage.ts';
 import { transactionMutants } from './transactions.ts';
@@ -30,6 +30,7 @@ export const mutants: Readonly<Record<string, Mutant>> = {
   ...metadataMutants,
   ...httpMutants,
   ...producerMutants,
+  ...responseMutants,
   ...coordinatorMutants,
   ...transactionMutants,
   ...groupMutants,
@@ -39,18 +40,4 @@ export const mutants: Readonly<Record<string, Mutant>> = {
   ...backupMutants,
   ...carelessMutants,
   ...redeployMutants,
-};
-
-/** The mutants that each workload must detect. */
-export const mutantsOfWorkload: Readonly<Record<WorkloadKind, readonly string[]>> = {
-  records: Object.keys({ ...storageMutants, ...replicationMutants, ...metadataMutants, ...httpMutants, ...producerMutants }),
-  transactions: Object.keys({ ...coordinatorMutants, ...transactionMutants, ...cleanerMutants }),
-  groups: Object.keys({ ...coordinatorMutants, ...groupMutants, 'newest-goes-too': cleanerMutants['newest-goes-too'] }),
-  queues: Object.keys(queueMutants),
-  operations: Object.keys(operationsMutants),
-  schemas: Object.keys(schemasMutants),
-  backup: Object.keys(backupMutants),
-  careless: Object.keys(carelessMutants),
-  redeploy: Object.keys(redeployMutants),
-  storage: Object.keys({ ...dataLossMutants, ...durabilityMutants }),
 };

@@ -1,4 +1,8 @@
+import { ImageBuilder } from '#metadata/image/image-builder.ts';
 import { NetworkError } from '#platform';
+import { Raft } from '#raft';
+import { RaftContext } from '#raft/context.ts';
+import { Leader } from '#raft/leader.ts';
 import { ReplicaManager } from '#replication';
 import { LogDirectory, type PartitionLog } from '#storage';
 import { LocalCluster } from '../../src/broker/requests/local-cluster.ts';
@@ -8,6 +12,53 @@ import { type Mutant, replaceGetter, replaceMethod } from './mutant.ts';
 import { removeBaseOffset } from './producers.ts';
 
 export const metadataMutants: Readonly<Record<string, Mutant>> = {
+  'refused-vote-is-granted': {
+    breaks: 'a vote response grants the vote although the voter has refused it',
+    plant() {
+      replaceMethod(
+        Raft.prototype,
+        'vote',
+        (vote) =>
+          async function (this: Raft, request: unknown) {
+            const response = await vote.call(this, request);
+            for (const { partitions } of response.topics) for (const partition of partitions) partition.voteGranted = true;
+            return response;
+          },
+      );
+    },
+  },
+  'minority-elects': {
+    breaks: 'after the founding of a cluster, a candidate needs one vote less than a majority',
+    plant() {
+      replaceMethod(
+        RaftContext.prototype,
+        'quorumSize',
+        (quorumSize) =>
+          function (this: RaftContext) {
+            return quorumSize.call(this) - (this.initialVotersCommitted && !(this.current instanceof Leader) ? 1 : 0);
+          },
+      );
+    },
+  },
+  'metadata-offset-wraps': {
+    breaks: 'the offset of the metadata image starts again at 0',
+    plant() {
+      replaceMethod(
+        ImageBuilder.prototype,
+        'finish',
+        (finish) =>
+          function (this: ImageBuilder, position: { offset: bigint }) {
+            return finish.call(this, { ...position, offset: position.offset % 32n });
+          },
+      );
+    },
+  },
+  'min-isr-of-all-replicas': {
+    breaks: 'the controller fills the ELR as soon as one replica is out of sync',
+    plant() {
+      replaceMethod(EffectiveConfigs.prototype, 'minInsyncReplicasWith', () => (_image, _topic, replicationFactor) => replicationFactor);
+    },
+  },
   'elect-anybody': {
     breaks: 'a replica outside the ISR and ELR becomes leader if no other replica is live',
     plant() {
@@ -36,6 +87,7 @@ export const metadataMutants: Readonly<Record<string, Mutant>> = {
   'reuse-by-name': {
     breaks: 'the log of a deleted topic is reused for the next topic with the same name',
     plant() {
+      const openedLogs = new Set<PartitionLog>();
       replaceMethod(LogDirectory.prototype, 'deletePartition', () => () => Promise.resolve());
       replaceMethod(
         LocalLogs.prototype,
@@ -52,8 +104,6 @@ export const metadataMutants: Readonly<Record<string, Mutant>> = {
     },
   },
 };
-
-const openedLogs = new Set<PartitionLog>();
 
 export const httpMutants: Readonly<Record<string, Mutant>> = {
   'http-sends-again': {

@@ -1,3 +1,5 @@
+import { type MetadataImage, MetadataLoader } from '#metadata';
+import { batchesIn, crc32c } from '#protocol';
 import { Partition } from '#replication';
 import { PartitionLog } from '#storage';
 import { CachedPartition, CachedPartitions } from '../../src/broker/fetch/cached-partitions.ts';
@@ -171,12 +173,22 @@ export const replicationMutants: Readonly<Record<string, Mutant>> = {
   'fetch-of-any-incarnation': {
     breaks: 'a follower can join the ISR because of a fetch request that it sent before its restart (KAFKA-15221)',
     plant() {
+      let image: MetadataImage;
+      replaceMethod(
+        MetadataLoader.prototype,
+        'handleCommit',
+        (handleCommit) =>
+          function (this: MetadataLoader, batch: unknown) {
+            handleCommit.call(this, batch);
+            image = this.image;
+          },
+      );
       replaceMethod(
         Partition.prototype,
         'handleFollowerFetch',
         (fetched) =>
           function (this: Partition, fetch: FollowerFetch) {
-            return fetched.call(this, { ...fetch, brokerEpoch: -1n });
+            return fetched.call(this, { ...fetch, brokerEpoch: image.brokers.get(fetch.replicaId)?.epoch ?? -1n });
           },
       );
     },
@@ -216,8 +228,8 @@ export const replicationMutants: Readonly<Record<string, Mutant>> = {
         Follower.prototype,
         'truncate',
         (truncate) =>
-          function (this: Follower, divergingEpoch: EpochEnd) {
-            return truncate.call(this, { epoch: Number.MAX_SAFE_INTEGER, endOffset: divergingEpoch.endOffset });
+          function (this: Follower, divergingEpoch: EpochEnd, ...rest: unknown[]) {
+            return truncate.call(this, { epoch: Number.MAX_SAFE_INTEGER, endOffset: divergingEpoch.endOffset }, ...rest);
           },
       );
     },
@@ -240,6 +252,24 @@ export const replicationMutants: Readonly<Record<string, Mutant>> = {
     breaks: 'a fetch session skips partitions after an error, a full response, or an out-of-sync follower',
     plant() {
       replaceMethod(CachedPartitions.prototype, 'markChanged', () => () => {});
+    },
+  },
+  'follower-changes-timestamps': {
+    breaks: 'a follower stores its batches with another timestamp than the leader',
+    plant() {
+      replaceMethod(
+        Follower.prototype,
+        'append',
+        (append) =>
+          function (this: Follower, fetched: { records: Buffer }) {
+            const records = Buffer.from(fetched.records);
+            for (const { buffer, maxTimestamp } of batchesIn(records)) {
+              buffer.writeBigInt64BE(maxTimestamp + 1n, 35);
+              buffer.writeUInt32BE(crc32c(buffer.subarray(21)), 17);
+            }
+            return append.call(this, { ...fetched, records });
+          },
+      );
     },
   },
   'no-truncation': {

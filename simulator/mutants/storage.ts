@@ -76,8 +76,9 @@ export const storageMutants: Readonly<Record<string, Mutant>> = {
         PartitionLog.prototype,
         'append',
         (append) =>
-          function (this: PartitionLog, records: Buffer, options: { origin: string }) {
-            return append.call(this, options.origin === 'client' ? removeProducerId(Buffer.from(records)) : records, options);
+          function (this: PartitionLog, input: Buffer | RecordBatch, options: { origin: string }) {
+            const records = input instanceof RecordBatch ? input.buffer : input;
+            return append.call(this, options.origin === 'client' ? removeProducerId(Buffer.from(records)) : input, options);
           },
       );
     },

@@ -137,6 +137,7 @@ export const transactionMutants: Readonly<Record<string, Mutant>> = {
   'markers-of-any-coordinator': {
     breaks: 'a partition accepts transaction markers with any coordinator epoch (KAFKA-9144)',
     plant() {
+      let markersWritten = 0;
       replaceMethod(
         MarkerSender.prototype,
         'write',
@@ -234,7 +235,6 @@ export const transactionMutants: Readonly<Record<string, Mutant>> = {
   },
 };
 
-let markersWritten = 0;
 const nextDeadlines = new WeakMap<TransactionCoordinator, number>();
 
 /**

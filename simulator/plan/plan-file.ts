@@ -1,11 +1,20 @@
 import { readFileSync } from 'node:fs';
 import type { Plan } from './plan.ts';
 
-/** Formats a plan as JSON, for {@link readPlan}. Each fault has its own line, so that it is easy to delete by hand. */
+const maxValueLength = 120;
+
+/** Formats a plan as JSON, for {@link readPlan}. In a long list, each item has its own line, so that it is easy to delete by hand. */
 export function writePlan(plan: Plan): string {
-  const { faults, ...rest } = plan;
-  const lines = faults.map((fault) => `    ${JSON.stringify(fault)}`);
-  return `${JSON.stringify(rest, undefined, 2).slice(0, -2)},\n  "faults": [${lines.length === 0 ? '' : `\n${lines.join(',\n')}\n  `}]\n}\n`;
+  return `${formatValue(plan, '')}\n`;
+}
+
+function formatValue(value: unknown, indent: string): string {
+  const line = JSON.stringify(value);
+  const entries = Object.entries(value ?? {}).filter(([, part]) => part !== undefined);
+  if (line.length <= maxValueLength || !entries.some(([, part]) => part instanceof Object)) return line;
+  const isList = Array.isArray(value);
+  const lines = entries.map(([key, part]) => `${indent}  ${isList ? '' : `${JSON.stringify(key)}: `}${formatValue(part, `${indent}  `)}`);
+  return `${line[0]}\n${lines.join(',\n')}\n${indent}${line.at(-1)}`;
 }
 
 /**

@@ -20,7 +20,7 @@ import { createTopicCreator, topicHandlers } from './topics/index.ts';
 import { createTransactions, transactionHandlers } from './transactions/index.ts';
 
 /** The handlers of all features. */
-const featureHandlers = [
+export const featureHandlers = [
   ...activityHandlers,
   ...adminHandlers,
   ...backupHandlers,

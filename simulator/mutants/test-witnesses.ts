@@ -1,0 +1,41 @@
+/** A deterministic test that passes without its mutant, and fails with it. */
+export interface TestWitness {
+  readonly file: string;
+  /** A part of the test's name. */
+  readonly name: string;
+  /** A part of the error message. */
+  readonly failsWith: string;
+}
+
+/** The witnesses of mutants that need a more exact order of events than a plan can give. */
+export const testWitnesses: Readonly<Record<string, TestWitness>> = {
+  'isr-instead-of-maximal-isr': { file: 'simulator/scenarios/in-sync-sets.test.ts', name: 'KAFKA-9672', failsWith: 'P3: ' },
+  'fetch-of-any-incarnation': { file: 'simulator/scenarios/in-sync-sets.test.ts', name: 'KAFKA-15221', failsWith: 'P6: ' },
+  'truncate-by-one-epoch': { file: 'simulator/scenarios/in-sync-sets.test.ts', name: 'KIP-279', failsWith: 'has ISR' },
+  // In a cluster, the handover to a longer log hides this bug.
+  'loss-per-broker': {
+    file: 'src/storage/recovery/missing-files.test.ts',
+    name: 'counts as a loss of that partition',
+    failsWith: 'AssertionError',
+  },
+  'http-sends-again': {
+    file: 'src/broker/requests/local-cluster.test.ts',
+    name: 'is not retried after a connection reset',
+    failsWith: 'AssertionError',
+  },
+  'journal-keeps-truncated': {
+    file: 'src/storage/journal/restore.test.ts',
+    name: 'does not restore truncated records',
+    failsWith: 'AssertionError',
+  },
+  'producers-not-truncated': {
+    file: 'src/storage/log/truncation.test.ts',
+    name: 'retries of the last five remaining batches',
+    failsWith: 'AssertionError',
+  },
+  'gaps-need-compact-policy': {
+    file: 'src/replication/replica-fetcher.test.ts',
+    name: 'although the topic is no longer compacted',
+    failsWith: 'AssertionError',
+  },
+};
