@@ -42,6 +42,7 @@ export interface ClusterObserver {
    * brokers.
    */
   afterEvent?(cluster: SimulatedCluster, member: SimulatedHost | undefined): void;
+  errorLogged?(name: string, message: string): void;
   /** Called when a host's disk is replaced or restored from a backup, so that its broker forgets what it has promised. */
   diskReplaced?(name: string): void;
   /** Called at a backup of all brokers. Returns a function that forgets all later events, for when the cluster is restored. */
@@ -238,7 +239,13 @@ export class SimulatedCluster {
     this.#options.timeline.note(`${name} starts`);
     this.onStarted?.(name);
     const node = this.world.node(name);
-    const log = reportSurvivedViolations(node.platform.log, (violation) => this.#brokerFailed(member, incarnation, violation));
+    const log = reportSurvivedViolations(
+      node.platform.log,
+      (violation) => this.#brokerFailed(member, incarnation, violation),
+      (message) => {
+        for (const observer of this.#options.observers ?? []) observer.errorLogged?.(name, message);
+      },
+    );
     const { memoryBytes } = this.#options;
     const platform = { ...node.platform, log, ...(memoryBytes === undefined ? {} : { memoryBytes }) };
     member.processId = node.processId;

@@ -4,15 +4,16 @@ import type { Logger } from '#platform';
 const violationPattern = /reloading its log|contradicts the metadata|unexpected error in a request handler/;
 
 /** Creates a logger that also reports violated invariants. They fail the simulation even if the broker keeps running. */
-export function reportSurvivedViolations(log: Logger, report: (violation: Error) => void): Logger {
+export function reportSurvivedViolations(log: Logger, report: (violation: Error) => void, onError?: (message: string) => void): Logger {
   return {
     ...log,
     error: (fields, message) => {
       log.error(fields, message);
+      onError?.(message);
       const text = `${message}: ${'error' in fields ? String(fields.error) : ''}`;
       const stack = 'stack' in fields ? fields.stack : undefined;
       if (violationPattern.test(text)) report(Object.assign(new Error(text), stack && { stack }));
     },
-    child: (fields) => reportSurvivedViolations(log.child(fields), report),
+    child: (fields) => reportSurvivedViolations(log.child(fields), report, onError),
   };
 }
