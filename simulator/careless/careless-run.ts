@@ -4,18 +4,22 @@ import type { Plan } from '../plan/plan.ts';
 import { SimulatedCluster } from '../simulated-cluster.ts';
 import type { Timeline } from '../timeline.ts';
 import { Violation } from '../violation.ts';
+import { followAdvice, readMessages } from './follow-advice.ts';
 import { Hosts } from './hosts.ts';
 import { LastCopyChecker } from './last-copy.ts';
+import { findOutage, usePartitions } from './liveness.ts';
 import { OneHistoryChecker } from './one-history.ts';
-import { CarelessOperator } from './operator.ts';
-import { findUnexplainedProblem } from './served-or-explained.ts';
+import { CarelessOperator, type CarelessOperatorOptions } from './operator.ts';
 import { checkIsolatedBrokers } from './usable-brokers.ts';
-import { type Acknowledged, writeRecords } from './writer.ts';
+import { type Acknowledged, writeRecords, writeTransaction, writeTransactions } from './writer.ts';
 
 const checkIntervalMs = 250;
 /** After the last step, the brokers have this long to find each other, and the writers to reuse offsets. */
 const settleMs = 14_000;
-const recoveryTimeoutMs = 90_000;
+/** The cluster has this long to come back after that, and after each action of the operator. */
+const recoveryTimeoutMs = 15_000;
+const maxActions = 10;
+const requestTimeoutMs = 90_000;
 
 /**
  * Runs a plan of the careless workload. The checkers of the other workloads do not apply, because this operator can destroy any promise
@@ -46,14 +50,15 @@ export class CarelessRun {
   async runAllPhases(): Promise<void> {
     const hosts = this.#hosts;
     const { cluster } = hosts;
-    const operator = new CarelessOperator({
+    const tools: CarelessOperatorOptions = {
       hosts,
       client: new SimulatedClient(cluster.world, 'operator', cluster.bootstrap, { usesPrivateApis: true }),
       lastCopy: this.#lastCopy,
       run: (forMs, until) => this.#run(forMs, until),
       waitFor: (work) => this.#waitFor(work),
       note: (kind, details) => this.#note(kind, details),
-    });
+    };
+    const operator = new CarelessOperator(tools);
     for (const [index, { startMs }] of this.#plan.topology.brokers.entries())
       if (startMs !== null) hosts.startLater(cluster.names[index]!, startMs);
     const stopWriters = this.#startWriters();
@@ -64,14 +69,15 @@ export class CarelessRun {
       await operator.perform(step);
     }
     await this.#run(this.#plan.faultMs - lastAtMs);
-    this.#timeline.note('> the operator starts all brokers, and repairs all links but the slow ones');
+    this.#timeline.note('> the operator starts all brokers, and repairs all disks, and all links but the slow ones');
     for (const name of cluster.switchedOn) {
       hosts.startLater(name, 0);
+      cluster.world.node(name).disk.setSlowness(1);
       if (![undefined, 'slow'].includes(hosts.linkOf(name))) hosts.setLink(name, undefined);
     }
     await this.#run(settleMs);
     await this.#waitFor(stopWriters());
-    await this.#checkFinalState();
+    await this.#checkLiveness(tools, operator.hasSlipped);
   }
 
   recordFailure(error: unknown): void {
@@ -82,9 +88,9 @@ export class CarelessRun {
     this.#hosts.cluster.closeHttpListeners();
   }
 
-  /** Starts one writer for each address. Returns a function that stops them. */
+  /** Starts one writer for each address, and one for transactions. Returns a function that stops them. */
   #startWriters(): () => Promise<unknown> {
-    const { world, addresses } = this.#hosts.cluster;
+    const { world, addresses, bootstrap } = this.#hosts.cluster;
     let nextId = 0;
     const onAcknowledged = (record: Acknowledged) => {
       this.workload.acknowledgedCount++;
@@ -93,26 +99,50 @@ export class CarelessRun {
     };
     const clients = addresses.map((address, index) => new SimulatedClient(world, `writer-${index + 1}`, [address]));
     const loops = clients.map((client) => writeRecords(client, () => nextId++, onAcknowledged).catch((error) => this.recordFailure(error)));
+    const transactional = new SimulatedClient(world, 'transactions', bootstrap);
+    loops.push(writeTransactions(transactional).catch((error) => this.recordFailure(error)));
     return () => {
-      for (const client of clients) client.stop();
+      for (const client of [...clients, transactional]) client.stop();
       return Promise.all(loops);
     };
   }
 
-  async #checkFinalState(): Promise<void> {
-    const deadline = this.#hosts.nowMs + recoveryTimeoutMs;
-    for (;;) {
-      const copies = this.#lastCopy.check();
-      const records = [...this.#lastCopy.records.values()].filter((record) => !this.#history.isForked(record));
-      const { problem, served } = await this.#waitFor(findUnexplainedProblem(this.#hosts, records, copies));
-      this.workload.readCount = served;
+  /** The cluster must come back by itself, or after a slip with the help that its messages ask for (C7). */
+  async #checkLiveness(tools: CarelessOperatorOptions, hasSlipped: boolean): Promise<void> {
+    for (let actions = 0; ; actions++) {
+      const problem = await this.#waitUntilLive(tools.client);
       if (problem === undefined) break;
-      if (this.#hosts.nowMs > deadline) throw new Violation('C4', problem);
-      await this.#run(3000);
+      const messages = readMessages(tools).map(([host, message]) => `\n  ${host}: ${message}`);
+      const action = actions < maxActions ? await followAdvice(tools) : undefined;
+      if (action === undefined) throw new Violation('C7', `${problem}, and no advice helps${messages.join('')}`);
+      if (!hasSlipped) throw new Violation('C7', `${problem} after documented steps${messages.join('')}`);
+      if (actions === 0) this.#note('runs that needed an operator');
     }
+    const { readCount, acknowledgedCount } = this.workload;
     if (this.#hosts.watchControllers()) this.#note('runs in which restored voters have reused an epoch');
-    if (this.#hosts.refusals.size > 0) this.#note('runs that end with a broker that refuses to serve');
-    if (this.workload.readCount === this.workload.acknowledgedCount) this.#note('runs that end with all records served');
+    if (this.#lastCopy.records.size < acknowledgedCount) this.#note('runs with records that no disk has');
+    if (readCount < this.#lastCopy.records.size) this.#note('runs with records that were set aside and reported');
+    if (readCount < this.#lastCopy.records.size && !hasSlipped) throw new Violation('C4', 'records were set aside after documented steps');
+    if (readCount === acknowledgedCount) this.#note('runs that end with all records served');
+  }
+
+  /** @returns the problem that remains after the timeout */
+  async #waitUntilLive(client: SimulatedClient): Promise<string | undefined> {
+    const hosts = this.#hosts;
+    const isSlow = hosts.cluster.switchedOn.some((name) => hosts.linkOf(name) === 'slow');
+    const deadline = hosts.nowMs + recoveryTimeoutMs * (isSlow ? 3 : 1);
+    for (;;) {
+      const problem = findOutage(hosts) ?? (await this.#waitFor(this.#useCluster(client)));
+      if (problem === undefined || hosts.nowMs > deadline) return problem;
+      await this.#run(1000);
+    }
+  }
+
+  async #useCluster(client: SimulatedClient): Promise<string | undefined> {
+    const { problem, served, exposesAborted } = await usePartitions(this.#hosts, client, this.#lastCopy);
+    this.workload.readCount = served;
+    if (exposesAborted) throw new Violation('T2', 'a consumer with read_committed gets an aborted record');
+    return problem ?? ((await writeTransaction(client, true)) ? undefined : 'a transaction fails');
   }
 
   async #waitFor<T>(work: Promise<T>): Promise<T> {
@@ -121,7 +151,7 @@ export class CarelessRun {
       () => (isSettled = true),
       () => (isSettled = true),
     );
-    await this.#run(recoveryTimeoutMs, () => isSettled);
+    await this.#run(requestTimeoutMs, () => isSettled);
     if (!isSettled) throw new Violation('L2', 'a request did not finish');
     return work;
   }

@@ -3,13 +3,18 @@ import type { SimulatedCluster } from '../simulated-cluster.ts';
 import { Violation } from '../violation.ts';
 import { type Acknowledged, recordPattern, topicName } from './writer.ts';
 
-/** Where a disk has a record: in the log of a partition, in a `-stray` directory, or only in the journal. */
-export type Place = 'log' | 'set aside' | 'journal';
-export type Copy = { readonly host: string; readonly place: Place };
+/** Where a disk has a record: in the log of a partition, in a `-stray` directory, only in the journal, or in an old data directory. */
+export type Place = 'log' | 'set aside' | 'journal' | 'moved away';
+export type Copy = { readonly host: string; readonly place: Place; readonly path: string };
 export type Copies = ReadonlyMap<number, readonly Copy[]>;
 
 export function describeRecord({ id, partition, offset, by }: Acknowledged): string {
   return `record ${id}, which ${by} has acknowledged at offset ${offset} of ${topicName}-${partition}`;
+}
+
+function placeOf(path: string): Place {
+  if (!path.startsWith(`${dataDirectory}/`)) return 'moved away';
+  return path.includes('-stray/') ? 'set aside' : path.includes('journal') ? 'journal' : 'log';
 }
 
 /** Checks that only the operator removes the last copy of an acknowledged record (C3). It reads the disks, and asks no broker. */
@@ -35,9 +40,9 @@ export class LastCopyChecker {
     for (const host of this.#cluster.names) {
       const { disk } = this.#cluster.world.node(host);
       for (const { path } of disk.files().filter(({ path }) => /\.log|journal/.test(path) && !/-delete\/|__cluster_metadata/.test(path))) {
-        const place = path.includes('-stray/') ? 'set aside' : path.includes('journal') ? 'journal' : 'log';
+        const place = placeOf(path);
         for (const [, id] of disk.contentOf(path).toString('latin1').matchAll(recordPattern))
-          copies.set(Number(id), [...(copies.get(Number(id)) ?? []), { host, place }]);
+          copies.set(Number(id), [...(copies.get(Number(id)) ?? []), { host, place, path }]);
       }
     }
     return copies;

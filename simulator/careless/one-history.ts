@@ -32,7 +32,7 @@ export class OneHistoryChecker {
     this.#note = note;
   }
 
-  isForked({ topicId, partition }: Acknowledged): boolean {
+  #isForked({ topicId, partition }: Acknowledged): boolean {
     return this.#forks.has(`${topicId}/${partition}`);
   }
 
@@ -40,7 +40,7 @@ export class OneHistoryChecker {
     const partition = `${record.topicId}/${record.partition}`;
     const earlier = this.#byOffset.get(`${partition}/${record.offset}`);
     this.#byOffset.set(`${partition}/${record.offset}`, record);
-    if (earlier === undefined || this.isForked(record)) return;
+    if (earlier === undefined || this.#isForked(record)) return;
     const witness = this.#findWitness(earlier, record.by);
     if (witness !== undefined)
       throw new Violation('C1', `${record.by} reuses the offset of ${describeRecord(earlier)}, although ${witness}`);

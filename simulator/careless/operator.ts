@@ -5,10 +5,10 @@ import type { SimulatedClient } from '../clients/simulated-client.ts';
 import { copyFiles, type Files } from '../data-files.ts';
 import { brokerPort, type SimulatedCluster } from '../simulated-cluster.ts';
 import { Violation } from '../violation.ts';
-import { deleteFiles } from './disk-changes.ts';
+import { damageBatch, deleteFiles } from './disk-changes.ts';
 import type { Hosts } from './hosts.ts';
 import type { LastCopyChecker } from './last-copy.ts';
-import type { HostWork, Step } from './steps.ts';
+import type { Change, HostWork, Step } from './steps.ts';
 import { checkClientsAreSentAway, isHealthy } from './usable-brokers.ts';
 import { topicName } from './writer.ts';
 
@@ -28,6 +28,10 @@ export interface CarelessOperatorOptions {
 
 /** An operator who follows the steps of a plan, and never checks whether they are safe. */
 export class CarelessOperator {
+  /** Whether a step has gone beyond what the docs allow, so that the cluster may need help. */
+  hasSlipped = false;
+  /** Whether the brokers and their disks are still those of the start. */
+  #hasSameMembers = true;
   readonly #options: CarelessOperatorOptions;
   readonly #hosts: Hosts;
   readonly #cluster: SimulatedCluster;
@@ -44,6 +48,7 @@ export class CarelessOperator {
 
   async perform(step: Step): Promise<void> {
     if ('host' in step && !this.#cluster.switchedOn.includes(step.host)) return;
+    if (['grow', 'retire'].includes(step.kind)) this.#hasSameMembers = false;
     switch (step.kind) {
       case 'work':
         return this.#work(step.how, step.hosts);
@@ -56,6 +61,9 @@ export class CarelessOperator {
         return this.#retire(step);
       case 'remove-voter':
         return this.#removeVoter(step);
+      case 'slow-disk':
+        this.#options.note('disks slowed down', step.host);
+        return this.#cluster.world.node(step.host).disk.setSlowness(step.factor);
       case 'link':
         return this.#breakLink(step);
     }
@@ -64,6 +72,8 @@ export class CarelessOperator {
   async #work(how: StepOf<'work'>['how'], planned: readonly HostWork[]): Promise<void> {
     const cluster = this.#cluster;
     const work = planned.filter(({ host }) => cluster.switchedOn.includes(host));
+    if (!this.#isDocumented(work)) this.#slip();
+    if (work.some(({ change }) => losesData(change))) this.#hasSameMembers = false;
     const stops =
       how === 'clean-stop' ? work.filter(({ host }) => cluster.broker(host) !== undefined).map(({ host }) => cluster.stop(host)) : [];
     let areStopped = false;
@@ -74,6 +84,25 @@ export class CarelessOperator {
       for (const each of work) this.#change(each);
     });
     for (const { host, downMs } of work) this.#hosts.startLater(host, downMs);
+  }
+
+  #slip(): void {
+    if (!this.hasSlipped) this.#options.note('runs with a slip');
+    this.hasSlipped = true;
+  }
+
+  /** The docs allow any loss on one broker of a healthy cluster, and a restore of all brokers that start together. Both need `--peers`. */
+  #isDocumented(work: readonly HostWork[]): boolean {
+    const { switchedOn } = this.#cluster;
+    const losses = work.filter(({ change }) => losesData(change));
+    const lacksPeer = (peers: readonly string[], host: string) => switchedOn.some((name) => name !== host && !peers.includes(name));
+    if (work.some(({ host, change }) => change.kind === 'first-command-line' && lacksPeer(this.#firstPeers.get(host)!, host))) return false;
+    if (losses.length === 0) return true;
+    if (losses.some(({ host }) => lacksPeer(this.#cluster.peersOf(host), host))) return false;
+    const startTogether = work.every(({ downMs }) => downMs < 2000) && switchedOn.every((name) => this.#hosts.linkOf(name) === undefined);
+    const restored = work.filter(({ host, change }) => change.kind === 'restore' && this.#copies.has(host));
+    if (restored.length === switchedOn.length) return startTogether && this.#hasSameMembers;
+    return losses.length === 1 && isHealthy(this.#hosts) && (work.length === 1 || startTogether);
   }
 
   #change({ host, change }: HostWork): void {
@@ -93,6 +122,8 @@ export class CarelessOperator {
       const index = Math.floor(change.which * copies.length);
       cluster.restoreDisk(host, copies[index]!);
       note('disks restored', `${host} from copy ${index + 1}`);
+    } else if (change.kind === 'damage') {
+      note('batches damaged', `${host}: ${damageBatch(cluster.world.node(host).disk, change)}`);
     } else if ('share' in change || 'withHints' in change) {
       note(
         'files deleted',
@@ -117,6 +148,8 @@ export class CarelessOperator {
     const old = cluster.switchedOn;
     const spare = cluster.members.filter(({ duty, incarnation }) => duty === 'off' && incarnation === 0).map(({ name }) => name);
     this.#options.note('clusters grown', `[${spare}] are added`);
+    // New brokers wait only 10 s for the old ones.
+    if ((oldDownMs ?? 0) > 8000 || old.some((name) => this.#hosts.reachableMs(name) === 0)) this.#slip();
     if (oldDownMs !== null)
       await this.#work(
         'clean-stop',
@@ -177,4 +210,8 @@ export class CarelessOperator {
     if (wasHealthy) await waitFor(checkClientsAreSentAway(hosts, client, host));
     await run(500);
   }
+}
+
+function losesData({ kind }: Change): boolean {
+  return ['new-disk', 'restore', 'delete-partition', 'delete-first-segment', 'damage'].includes(kind);
 }

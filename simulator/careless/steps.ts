@@ -3,6 +3,8 @@ export type Change =
   | { readonly kind: 'nothing' | 'first-command-line' | 'current-command-line' | 'new-disk' | 'copy' }
   | { readonly kind: 'restore'; readonly which: number }
   | { readonly kind: 'delete-hints'; readonly share: number }
+  /** Flips a bit in a flushed batch, and with `inHeader` another one in its first fields. */
+  | { readonly kind: 'damage'; readonly which: number; readonly inHeader: boolean }
   /** `withHints` deletes all hints of the broker too, as an incomplete restore does. */
   | { readonly kind: 'delete-partition' | 'delete-first-segment'; readonly which: number; readonly withHints: boolean };
 
@@ -38,6 +40,7 @@ export type Step = { readonly atMs: number } & (
   | { readonly kind: 'retire'; readonly host: string; readonly switchesOff: boolean }
   /** Removes a voter, restarts the controller, and adds the voter again. */
   | { readonly kind: 'remove-voter'; readonly host: string }
+  | { readonly kind: 'slow-disk'; readonly host: string; readonly factor: number }
   /** With `waits`, the operator does nothing else until the link is repaired. */
   | { readonly kind: 'link'; readonly host: string; readonly state: LinkState; readonly forMs: number; readonly waits: boolean }
 );

@@ -12,6 +12,8 @@ const sizes = [
   [3, 4],
   [3, 5],
   [2, 3],
+  [1, 2],
+  [2, 2],
 ] as const;
 
 /** Generates a plan of the careless workload. No step is left out because it could lose data. */
@@ -23,6 +25,7 @@ export function drawCarelessPlan(seed: number): Plan {
   const properties = {
     'replica.lag.time.max.ms': '4000',
     'num.partitions': '2',
+    'transaction.state.log.num.partitions': '1',
     // A full index starts a new segment.
     ...(random.chance(0.5) && { 'log.index.size.max.bytes': '120', 'log.index.interval.bytes': '1' }),
     ...(random.chance(0.3) && { 'metadata.log.max.record.bytes.between.snapshots': '1500' }),
@@ -46,7 +49,8 @@ export function drawCarelessPlan(seed: number): Plan {
 
 function drawStep(random: SeededRandom, hosts: readonly string[], atMs: number): Step {
   const host = chooseOne(random, hosts);
-  const dice = random.below(20);
+  const dice = random.below(21);
+  if (dice === 20) return { atMs, kind: 'slow-disk', host, factor: chooseOne(random, [100, 500]) };
   if (dice < 2) return drawCopies(random, hosts, atMs);
   if (dice < 3) return { atMs, kind: 'retire', host, switchesOff: random.chance(0.5) };
   if (dice < 4) return { atMs, kind: 'remove-voter', host };
@@ -92,6 +96,8 @@ function drawChange(random: SeededRandom): Change {
     { kind: 'delete-partition', which, withHints },
     { kind: 'delete-partition', which, withHints },
     { kind: 'delete-first-segment', which, withHints },
+    { kind: 'damage', which, inHeader: false },
+    { kind: 'damage', which, inHeader: true },
   ]);
 }
 

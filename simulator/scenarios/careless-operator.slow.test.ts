@@ -19,6 +19,7 @@ function runSteps(brokers: number, steps: readonly Untimed<Step>[]): Promise<Run
   const timed = steps.map((step, index) => ({ ...step, atMs: 7000 * (index + 1) }) as Step);
   const properties = {
     'num.partitions': '2',
+    'transaction.state.log.num.partitions': '1',
     'replica.lag.time.max.ms': '4000',
     'log.index.size.max.bytes': '120',
     'log.index.interval.bytes': '1',

@@ -9,6 +9,7 @@ import {
   type LogSummary,
   PartitionNameError,
   type ReplicaLog,
+  type SetAsideItem,
   summarizeLog,
 } from '#storage';
 import { replicaKey } from './local-partitions.ts';
@@ -46,6 +47,11 @@ export class LocalLogs {
 
   constructor(options: LocalLogsOptions) {
     this.#options = options;
+  }
+
+  /** The directories that `doctor` lists as set aside. */
+  get setAsideItems(): readonly SetAsideItem[] {
+    return this.#options.logDirectory.setAside.items;
   }
 
   /** Call this with every metadata change, including those that the broker replays at startup. */
