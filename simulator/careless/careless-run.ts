@@ -167,6 +167,7 @@ export class CarelessRun {
       this.#history.checkClusters();
       checkIsolatedBrokers(hosts);
       hosts.watchControllers();
+      if (cluster.running.some(({ raft }) => raft.isUnconfirmed)) this.workload.counts['runs in which one of two brokers led alone'] = 1;
     }
   }
 

@@ -68,6 +68,15 @@ const remedies: readonly Remedy[] = [
         return hanging.length > 0;
       }),
   },
+  { name: 'stopped a retired broker', advice: /is retired: stop it/, apply: ({ hosts }, host) => hosts.cluster.setDuty(host, 'off') },
+  {
+    name: 'started a new cluster',
+    advice: /stop all brokers, and give each a new data directory/,
+    apply(tools) {
+      for (const host of tools.hosts.cluster.switchedOn) moveAway(tools, host);
+      for (const host of tools.hosts.cluster.switchedOn) tools.hosts.startLater(host, 0);
+    },
+  },
 ];
 
 /** What each broker has printed when it stopped, or says at /readyz. */
@@ -130,14 +139,19 @@ async function recoverQuorum(tools: Tools, reporter: string): Promise<boolean> {
     await recover(best.host, true);
     hosts.startLater(best.host, 0);
     await run(20_000, () => hosts.isReady(best.host));
+    for (const host of members) cluster.setPeers(host, [...new Set([...cluster.peersOf(host), best.host])]);
   }
   for (const host of members) hosts.startLater(host, 0);
   return true;
 }
 
-function runCommand({ hosts, waitFor }: Tools, host: string, command: (cluster: Cluster) => Promise<unknown>): Promise<unknown> {
+function runCommand({ hosts, waitFor, note }: Tools, host: string, command: (cluster: Cluster) => Promise<unknown>): Promise<unknown> {
   const client = new SimulatedClient(hosts.cluster.world, 'operator', [{ host, port: brokerPort }], { usesPrivateApis: true });
-  return waitFor(command(client.remoteCluster(5000)).catch(ignoreFailure));
+  const report = (error: unknown) => {
+    note('commands that failed', String(error));
+    return ignoreFailure(error);
+  };
+  return waitFor(command(client.remoteCluster(5000)).catch(report));
 }
 
 function ignoreFailure(error: unknown): false {

@@ -25,6 +25,9 @@ export class LastCopyChecker {
   /** The records whose last copies the operator has removed, by host. */
   readonly #removed = new Map<string, Set<number>>();
 
+  /** Files that were set aside while a log kept their records, for example for a repair. */
+  readonly spareFiles = new Set<string>();
+
   constructor(cluster: SimulatedCluster) {
     this.#cluster = cluster;
   }
@@ -60,6 +63,8 @@ export class LastCopyChecker {
     change();
     const after = this.findCopies();
     for (const [id, copies] of before) {
+      if (copies.some(({ place }) => place === 'log'))
+        for (const { place, path } of copies) if (place === 'set aside') this.spareFiles.add(path);
       const left = after.get(id) ?? [];
       const directory = `${dataDirectory}/${topicName}-${this.records.get(id)?.partition}`;
       const isReplayed = (host: string) =>

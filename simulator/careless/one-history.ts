@@ -1,7 +1,7 @@
 import type { Raft } from '#raft';
 import { Violation } from '../violation.ts';
 import type { Hosts } from './hosts.ts';
-import { describeRecord, type LastCopyChecker } from './last-copy.ts';
+import { type Copy, describeRecord, type LastCopyChecker } from './last-copy.ts';
 import { type Acknowledged, topicName } from './writer.ts';
 
 /** Brokers that have been running and connected for this long have compared their logs, and called each other. */
@@ -108,7 +108,8 @@ export class OneHistoryChecker {
     this.#watchMetadata();
     // A replica that was moved away may never have reached the leader.
     const follows = (host: string) => hosts.cluster.broker(host)?.partitions.replica(topicName, record.partition) !== undefined;
-    const givenUp = this.#isMetadataRolledBack ? undefined : copies.find(({ host, place }) => place === 'set aside' && follows(host));
+    const isGivenUp = ({ host, place, path }: Copy) => place === 'set aside' && follows(host) && !this.#lastCopy.spareFiles.has(path);
+    const givenUp = this.#isMetadataRolledBack ? undefined : copies.find(isGivenUp);
     if (givenUp !== undefined) return `${givenUp.host} had it, and has set it aside`;
     // One broker must not be able to stop a quorum of several voters, even if they are restored.
     if (this.#isMetadataRolledBack && (hosts.cluster.broker(leader)?.raft.voters.length ?? 0) > 1) return undefined;

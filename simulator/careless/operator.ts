@@ -99,7 +99,7 @@ export class CarelessOperator {
     if (work.some(({ host, change }) => change.kind === 'first-command-line' && lacksPeer(this.#firstPeers.get(host)!, host))) return false;
     if (losses.length === 0) return true;
     if (losses.some(({ host }) => lacksPeer(this.#cluster.peersOf(host), host))) return false;
-    const startTogether = work.every(({ downMs }) => downMs < 2000) && switchedOn.every((name) => this.#hosts.linkOf(name) === undefined);
+    const startTogether = work.every(({ downMs }) => downMs < 2800) && switchedOn.every((name) => this.#hosts.linkOf(name) === undefined);
     const restored = work.filter(({ host, change }) => change.kind === 'restore' && this.#copies.has(host));
     if (restored.length === switchedOn.length) return startTogether && this.#hasSameMembers;
     return losses.length === 1 && isHealthy(this.#hosts) && (work.length === 1 || startTogether);

@@ -39,6 +39,25 @@ export const carelessMutants: Readonly<Record<string, Mutant>> = {
       );
     },
   },
+  'cold-start-does-not-wait': {
+    breaks: 'a majority of older copies elects a controller before the latest copy has started',
+    plant() {
+      replaceMethod(
+        Raft,
+        'open',
+        (open) => (options: Parameters<typeof Raft.open>[0]) =>
+          open.call(Raft, { ...options, config: { ...options.config, holdsOtherVoters: false } }),
+      );
+    },
+  },
+  'later-observer-is-ignored': {
+    breaks: 'restored voters do not copy the later metadata of a broker that is no voter',
+    plant: () => replaceMethod(Raft.prototype, 'readAfter', () => async () => Buffer.alloc(0)),
+  },
+  'shutdown-does-not-drain': {
+    breaks: 'a leader appends records until its controlled shutdown is complete',
+    plant: () => replaceMethod(ReplicaManager.prototype, 'drain', () => async () => {}),
+  },
   'identity-checked-once': {
     breaks: 'a broker that has started ignores the claim of another cluster',
     plant() {

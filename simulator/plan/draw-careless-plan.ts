@@ -26,6 +26,7 @@ export function drawCarelessPlan(seed: number): Plan {
     'replica.lag.time.max.ms': '4000',
     'num.partitions': '2',
     'transaction.state.log.num.partitions': '1',
+    'transaction.abort.timed.out.transaction.cleanup.interval.ms': '2000',
     // A full index starts a new segment.
     ...(random.chance(0.5) && { 'log.index.size.max.bytes': '120', 'log.index.interval.bytes': '1' }),
     ...(random.chance(0.3) && { 'metadata.log.max.record.bytes.between.snapshots': '1500' }),

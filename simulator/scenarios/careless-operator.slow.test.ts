@@ -5,6 +5,7 @@ import { type RunResult, runPlan, runSeed } from '../run-plan.ts';
 type Untimed<T> = T extends unknown ? Omit<T, 'atMs'> : never;
 
 const hosts = ['broker-1', 'broker-2', 'broker-3'];
+const allHosts = [...hosts, 'broker-4'];
 const nothing: Change = { kind: 'nothing' };
 const noHints: Change = { kind: 'delete-hints', share: 1 };
 const restore: Change = { kind: 'restore', which: 0 };
@@ -12,7 +13,11 @@ const noPartition = (partition: 0 | 1, withHints: boolean): Change => ({ kind: '
 
 /** Stops the first brokers, one for each change, and starts them in their order. */
 function work(...changes: Change[]): Untimed<Step> {
-  return { kind: 'work', how: 'clean-stop', hosts: changes.map((change, index) => ({ host: hosts[index]!, change, downMs: 100 * index })) };
+  return {
+    kind: 'work',
+    how: 'clean-stop',
+    hosts: changes.map((change, index) => ({ host: allHosts[index]!, change, downMs: 100 * index })),
+  };
 }
 
 function runSteps(brokers: number, steps: readonly Untimed<Step>[]): Promise<RunResult> {
@@ -27,7 +32,7 @@ function runSteps(brokers: number, steps: readonly Untimed<Step>[]): Promise<Run
 
   return runPlan({
     seed: 1,
-    topology: { brokers: hosts.map((_, index) => ({ rack: null, startMs: index < brokers ? 0 : null })) },
+    topology: { brokers: allHosts.slice(0, Math.max(3, brokers)).map((_, index) => ({ rack: null, startMs: index < brokers ? 0 : null })) },
     configuration: { properties, syncMs: 0.8 },
     workload: { kind: 'careless', topics: [], clients: [], acts: [], steps: timed },
     faultMs: timed.at(-1)!.atMs,
@@ -84,6 +89,11 @@ test.each<{ story: string; brokers: number; steps: Untimed<Step>[] }>([
       waits: true,
     })),
   },
+  {
+    story: 'each replica is damaged in another place',
+    brokers: 3,
+    steps: [work(...[0.1, 0.2, 0.3].map((which): Change => ({ kind: 'damage', which, inHeader: false })))],
+  },
   { story: 'a voter is removed', brokers: 3, steps: [{ kind: 'remove-voter', host: 'broker-2' }] },
 ])('the cluster serves every acknowledged record after this: $story', { timeout: 120_000 }, async ({ brokers, steps }) => {
   const result = await runSteps(brokers, steps);
@@ -91,10 +101,28 @@ test.each<{ story: string; brokers: number; steps: Untimed<Step>[] }>([
   expectNoFailure(result);
   expect(result.acknowledged).toBeGreaterThan(50);
   expect(result.read).toBe(result.acknowledged);
+  expect(result.counts).not.toHaveProperty('runs that needed an operator');
+});
+
+test.each([2, 3, 4])('%i brokers that start together from copies of different ages serve the latest one (C7)', {
+  timeout: 120_000,
+}, async (count) => {
+  const names = allHosts.slice(0, count);
+  const copies = names.map(
+    (host) => ({ kind: 'work', how: 'clean-stop', hosts: [{ host, change: { kind: 'copy' }, downMs: 100 }] }) as const,
+  );
+  const restored = names.map((host) => ({ host, change: restore, downMs: host === names.at(-1) ? 2700 : 0 }));
+
+  const result = await runSteps(count, [...copies, { kind: 'work', how: 'kill', hosts: restored }]);
+
+  expectNoFailure(result);
+  expect(result.counts).not.toHaveProperty('runs with a slip');
 });
 
 test('a broker stops instead of following restored voters that lack its committed metadata', { timeout: 120_000 }, async () => {
-  const restored = hosts.map((host, index) => (index < 2 ? { host, change: restore, downMs: 0 } : { host, change: nothing, downMs: 5000 }));
+  const restored = hosts.map((host, index) =>
+    index < 2 ? { host, change: restore, downMs: 0 } : { host, change: nothing, downMs: 13_000 },
+  );
 
   const result = await runSteps(3, [
     { kind: 'snapshot', hosts },
@@ -104,7 +132,7 @@ test('a broker stops instead of following restored voters that lack its committe
   ]);
 
   expectNoFailure(result);
-  expect(result.counts['runs that end with a broker that refuses to serve']).toBe(1);
+  expect(result.counts['times that the operator moved a data directory away']).toBe(1);
 });
 
 test('two runs of the same seed have the same events', { timeout: 120_000 }, async () => {

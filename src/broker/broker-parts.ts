@@ -21,7 +21,7 @@ import { loadInterBrokerTls } from './listeners/inter-broker-tls.ts';
 import { listenerSecurityOf } from './listeners/listener-protocol.ts';
 import { advertisedEndpoints, listenersOf, openListeners } from './listeners/listeners.ts';
 import { createAuditLog } from './logins/create-authorizer.ts';
-import { followClaim } from './membership/claim.ts';
+import { type Claim, followClaim } from './membership/claim.ts';
 import { createBrokerCredentials } from './membership/create-broker-credentials.ts';
 import { Identity } from './membership/identity.ts';
 import type { MemoryLimits } from './memory-limits.ts';
@@ -40,6 +40,8 @@ export interface BrokerParts {
   readonly quotas: ClientQuotas;
   readonly problems: ClientProblems;
   readonly identity: Identity;
+  /** The claim that has stopped the last run, if it may have lapsed. */
+  readonly claim: Claim | undefined;
   /** Identifies this run of the broker. */
   readonly incarnationId: string;
   readonly logDirectory: LogDirectory;
@@ -87,7 +89,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
   const closing: Pick<BrokerParts, 'logDirectory'> & Partial<BrokerParts> = { logDirectory };
   try {
     const { clock, random, network } = platform;
-    await followClaim(platform.disk, logDirectory, random, log);
+    const claim = await followClaim(platform.disk, logDirectory, random, log);
     const identity = await Identity.load(platform.disk, config.directory, config.nodeId, random);
     const credentials = createBrokerCredentials(platform, config, configs);
     const transport = { ...platform, log: log.child({ part: 'transport' }) };
@@ -141,7 +143,11 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
       advertised: { host: advertisedHost, port: advertisedPort },
       peers: config.peers,
       client,
-      config: { ...settings.raft, formsCluster: rolesOf(config.properties).isController, holdsOnlyVoter: config.peers.length > 0 },
+      config: {
+        ...settings.raft,
+        formsCluster: rolesOf(config.properties).isController,
+        holdsOnlyVoter: config.peers.length > 0 || claim !== undefined,
+      },
       onClusterId: async (id) => {
         await identity.joinCluster(id);
         receiver.onClusterId();
@@ -155,6 +161,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
       settings,
       memory,
       identity,
+      claim,
       incarnationId,
       logDirectory,
       credentials,

@@ -7,6 +7,7 @@ import type { ClusterFormation } from './formation.ts';
 import { isRepaired } from './repair.ts';
 import type { KnownLeader, RaftState, RequestSender, StateTransitions } from './state.ts';
 import type {
+  BatchInfo,
   ElectionState,
   EpochEnd,
   LogView,
@@ -164,7 +165,7 @@ export class RaftContext {
     return this.config.formsCluster && this.clusterId === undefined && this.log.endOffset === 0n;
   }
 
-  /** Whether this node is the only voter in its log, but must not lead yet. A later voter set ends this too. */
+  /** Whether this node is a voter, but must not start an election yet. It still votes. A leader's later voter set ends this too. */
   get isHeld(): boolean {
     return this.heldVoters === this.voters.latest;
   }
@@ -271,6 +272,20 @@ export class RaftContext {
     if (!isRepaired(this.repairTarget, this.log, this.highWatermark, leader)) return;
     this.repairTarget = undefined;
     this.emit({ type: 'repaired' });
+  }
+
+  /** Appends batches from the log of another node, of which this log is a prefix. */
+  appendCopied(batches: readonly BatchInfo[], bytes: Buffer): void {
+    let { endOffset, lastEpoch } = this.log;
+    for (const batch of batches) {
+      assert(batch.baseOffset === endOffset, `fetched the batch at offset ${batch.baseOffset}, expected offset ${endOffset} (R5)`);
+      assert(batch.epoch >= lastEpoch, `fetched a batch of epoch ${batch.epoch} after one of epoch ${lastEpoch} (R5)`);
+      assert(batch.epoch <= this.election.epoch, `fetched a batch of epoch ${batch.epoch} in epoch ${this.election.epoch} (R5)`);
+      endOffset = batch.lastOffset + 1n;
+      lastEpoch = batch.epoch;
+      if (batch.voters !== undefined) this.voters.append(batch.voters.offset, batch.voters.voters);
+    }
+    this.emit({ type: 'appendFetched', batches, bytes });
   }
 
   /** Truncates the log. Records below the high watermark are committed and must not be truncated (R10). */

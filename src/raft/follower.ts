@@ -1,4 +1,3 @@
-import assert from 'node:assert/strict';
 import { type Address, isSameAddress } from '#platform';
 import type { RaftContext } from './context.ts';
 import { explainLostMetadata } from './lost-metadata.ts';
@@ -233,17 +232,7 @@ export class Follower implements RaftState {
   }
 
   #append(batches: readonly BatchInfo[], bytes: Buffer): void {
-    const context = this.#context;
-    let { endOffset, lastEpoch } = context.log;
-    for (const batch of batches) {
-      assert(batch.baseOffset === endOffset, `fetched the batch at offset ${batch.baseOffset}, expected offset ${endOffset} (R5)`);
-      assert(batch.epoch >= lastEpoch, `fetched a batch of epoch ${batch.epoch} after one of epoch ${lastEpoch} (R5)`);
-      assert(batch.epoch <= context.election.epoch, `fetched a batch of epoch ${batch.epoch} in epoch ${context.election.epoch} (R5)`);
-      endOffset = batch.lastOffset + 1n;
-      lastEpoch = batch.epoch;
-      if (batch.voters !== undefined) context.voters.append(batch.voters.offset, batch.voters.voters);
-    }
-    context.emit({ type: 'appendFetched', batches, bytes });
+    this.#context.appendCopied(batches, bytes);
     this.#flushBeforeNextFetch();
   }
 

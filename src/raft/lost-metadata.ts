@@ -10,7 +10,8 @@ const shutdownRecords: readonly MetadataRecordName[] = ['BrokerRegistrationChang
 export function explainLostMetadata(leaderId: number, offset: bigint): string {
   return (
     `The controller, broker ${leaderId}, lacks metadata from offset ${offset} on that this broker knows to be committed. The cluster has two histories, ` +
-    'because a voter was restored from an older copy. Nothing was deleted. See "Restored voters" in docs/operating/lost-disks.md.'
+    'because a voter was restored from an older copy. Nothing was deleted. To join the running brokers, move the data directory away, and start with a new one. ' +
+    'To keep the history of this broker instead, see "Restored voters" in docs/operating/lost-disks.md.'
   );
 }
 

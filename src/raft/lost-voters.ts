@@ -1,5 +1,5 @@
 import { type Address, isSameAddress } from '#platform';
-import type { RaftRequest, RaftResponse, Voter } from './types.ts';
+import type { RaftRequest, RaftResponse, ReplicaKey, Voter } from './types.ts';
 import { findVoter, replicaKeyString } from './voters.ts';
 
 /**
@@ -14,6 +14,14 @@ export class LostVoters {
     const voter = findVoter(voters, request.voter);
     if (voter === undefined || !isSameAddress(voter.address, from)) return;
     if (response.error === 'INVALID_VOTER_KEY') this.#keys.add(replicaKeyString(voter));
+    else this.#keys.delete(replicaKeyString(voter));
+  }
+
+  /** Observers hold no elections, so they learn of a new disk only here. */
+  noteReplica(voters: readonly Voter[], { id, directoryId }: ReplicaKey): void {
+    const voter = voters.find((voter) => voter.id === id);
+    if (voter === undefined) return;
+    if (findVoter(voters, { id, directoryId }) === undefined) this.#keys.add(replicaKeyString(voter));
     else this.#keys.delete(replicaKeyString(voter));
   }
 

@@ -75,7 +75,8 @@ export class RaftNode {
     // If this node was the leader of this epoch, it has voted for itself, even if the saved state contains no vote.
     const votedFor = election.leaderId === context.self.id ? context.self : election.votedFor;
     const isOnlyVoter = context.electionVoters().length === 1 && context.quorumSize() === 1;
-    if (isOnlyVoter && !isEmpty && context.canStartElection && context.config.holdsOnlyVoter) context.heldVoters = context.voters.latest;
+    const holds = isOnlyVoter ? context.config.holdsOnlyVoter : context.config.holdsOtherVoters && founded && clusterId !== undefined;
+    if (holds && !isEmpty && context.canStartElection) context.heldVoters = context.voters.latest;
     const firstElectionAt = now + 100 + context.random.below(Math.max(1, Math.ceil(context.config.electionTimeoutMs / 2)));
     this.#state = new Unattached(context, votedFor, isOnlyVoter || (clusterId === undefined && isEmpty) ? now : firstElectionAt);
     context.current = this.#state;
@@ -132,6 +133,10 @@ export class RaftNode {
     return this.#context.voters.asOf(this.#context.highWatermark);
   }
 
+  get hasInitialVoters(): boolean {
+    return !this.#context.voters.hasChanged;
+  }
+
   /** The voter set to write into a snapshot that ends at `endOffset`. */
   votersAsOf(endOffset: bigint): readonly Voter[] {
     return this.#context.voters.asOf(endOffset);
@@ -181,6 +186,7 @@ export class RaftNode {
     else if (event.type === 'failed') this.#handleFailure(event.requestId, event.refused);
     else if (event.type === 'flushed') this.#state.flushed();
     else if (event.type === 'release') context.heldVoters = undefined;
+    else if (event.type === 'adopt') this.#adopt(event);
     else if (event.type === 'resign') this.#handleResign(event.epoch, event.shutdown);
     else if (this.#state instanceof Follower) {
       if (event.type === 'snapshotReady') this.#state.snapshotReady(event.snapshot, event.voters);
@@ -212,6 +218,18 @@ export class RaftNode {
     context.expireRequests();
     context.formation.tick();
     if (context.now >= this.#state.deadline()) this.#state.tick();
+  }
+
+  /** Extends the log of a held voter, as if these batches had arrived late from their leaders. It acknowledges and removes nothing. */
+  #adopt({ after, batches, bytes }: Extract<RaftEvent, { type: 'adopt' }>): void {
+    const context = this.#context;
+    const { endOffset, lastEpoch } = context.log;
+    if (!context.isHeld || this.#shuttingDown || after.endOffset !== endOffset || after.epoch !== lastEpoch) return;
+    if (this.#state.name !== 'unattached' || batches[0]?.baseOffset !== endOffset) return;
+    this.#becomeUnattached(Math.max(this.epoch, batches.at(-1)!.epoch));
+    context.appendCopied(batches, bytes);
+    context.emit({ type: 'flush' });
+    context.heldVoters = context.voters.latest;
   }
 
   #handleResponse(requestId: number, response: RaftResponse): void {

@@ -27,6 +27,7 @@ import { assertOffsetsInOrder, type Log, type LogDirectory, NoSpaceError } from 
 import type { Peer, PeerClient } from '#transport';
 import { ClusterMismatchError } from './cluster-mismatch-error.ts';
 import { CommitFeed, type CommittedRecords, type RaftListener } from './commit-feed.ts';
+import { readBatchInfos } from './control-records.ts';
 import { deliverLog } from './deliver-log.ts';
 import { writeFormation } from './formation-file.ts';
 import { isFullDisk, retryWhileDiskFull } from './full-disk.ts';
@@ -51,6 +52,7 @@ import {
   type RaftEvent,
   type RaftRequest,
   type RaftResponse,
+  type ReplicaKey,
   type SnapshotId,
   type Voter,
 } from './types.ts';
@@ -103,6 +105,7 @@ export class Raft {
   /** Effects that RaftNode has returned and that are not carried out yet. */
   #effects: RaftEffect[] = [];
   readonly #requests: PendingRequests;
+  #isUnconfirmed = false;
   /** Why the last request to a peer failed, by `host:port`. The entry of a peer is removed when the peer responds again. */
   readonly #unreachablePeers = new Map<string, string>();
   readonly #lostVoters = new LostVoters();
@@ -298,13 +301,44 @@ export class Raft {
     return own.epoch !== epoch || own.endOffset < endOffset;
   }
 
-  /** Whether this node is the only voter in its log, and waits for {@link release}; see {@link RaftConfig.holdsOnlyVoter}. */
+  /** Whether this node starts no election until {@link release}; see {@link RaftConfig.holdsOnlyVoter}. */
   get isHeld(): boolean {
     return this.#node.isHeld;
   }
 
-  release(): void {
+  release({ isUnconfirmed = false } = {}): void {
+    this.#isUnconfirmed = isUnconfirmed;
     this.#dispatch({ type: 'release' });
+  }
+
+  /**
+   * Whether the only voter leads, although its log may be an older copy. Until {@link confirm}, it hides its epoch from every node that may
+   * know more. Later voters would otherwise follow it, and stop.
+   */
+  get isUnconfirmed(): boolean {
+    return this.#isUnconfirmed && this.voters.length === 1;
+  }
+
+  confirm(): void {
+    this.#isUnconfirmed = false;
+  }
+
+  /** Reads the next batches for a log with this end. Returns none unless that log is a prefix of this one. */
+  async readAfter(end: EpochEnd): Promise<Buffer> {
+    const { logStartOffset, logEndOffset: upTo } = this.#log;
+    if (end.endOffset <= logStartOffset || this.#log.epochs.epochOf(end.endOffset - 1n) !== end.epoch || end.endOffset >= upTo)
+      return Buffer.alloc(0);
+    return (await this.#log.read({ fetchOffset: end.endOffset, upTo, maxBytes: 1 << 20 })).records;
+  }
+
+  /** Appends the result of an observer's {@link readAfter}, if this node is still held and has no leader. */
+  adopt(after: EpochEnd, bytes: Buffer): void {
+    this.#dispatch({ type: 'adopt', after, batches: readBatchInfos(batchesIn(bytes)), bytes });
+  }
+
+  /** Notes which data directory a broker of this cluster runs with; see {@link lostVoters}. */
+  noteReplica(replica: ReplicaKey): void {
+    this.#lostVoters.noteReplica(this.voters, replica);
   }
 
   /** Delivers the whole log to a listener, including uncommitted records. */
@@ -315,6 +349,11 @@ export class Raft {
   /** Whether this broker has founded the cluster while an address in `--peers` was silent, and no broker has joined from there since. */
   get isFounding(): boolean {
     return this.#node.formation.addsLateBrokers;
+  }
+
+  /** Whether the voters are still those that have founded the cluster. */
+  get hasInitialVoters(): boolean {
+    return this.#node.hasInitialVoters;
   }
 
   /** The addresses for which this broker waits before it founds a cluster. */
@@ -345,7 +384,7 @@ export class Raft {
     return !this.isRepairing && findVoter(votingMembers(this.committedVoters), this.#self) !== undefined;
   }
 
-  /** Voters whose disk was lost or replaced, as detected in this node's last election. */
+  /** Voters whose disk was lost or replaced, as far as this node has seen. */
   get lostVoters(): readonly Voter[] {
     return this.#lostVoters.findLostVoters(this.voters);
   }
@@ -457,7 +496,7 @@ export class Raft {
    * find the leader by itself.
    */
   announceLeader({ id, directoryId, address }: Voter): void {
-    if (this.#node.leaderState === undefined) return;
+    if (this.#node.leaderState === undefined || this.isUnconfirmed) return;
     const leader = { epoch: this.#node.epoch, leaderId: this.nodeId, leaderAddress: this.#self.address };
     const request = { type: 'beginQuorumEpoch', clusterId: this.clusterId ?? null, ...leader, voter: { id, directoryId } } as const;
     this.#peers.send({ id, address }, request, this.#config.requestTimeoutMs).catch(ignoreError);
@@ -494,9 +533,14 @@ export class Raft {
   }
 
   #handleRequest<T extends RaftResponse['type']>(request: RaftRequest, _type: T): Promise<Extract<RaftResponse, { type: T }>> {
-    if (this.#closed || !this.#started)
+    if (this.#closed || !this.#started || (this.isUnconfirmed && this.#mayKnowMore(request)))
       return Promise.reject(new KafkaError('BROKER_NOT_AVAILABLE', 'This broker is not part of the metadata quorum.'));
     return this.#requests.open((requestId) => this.#dispatch({ type: 'request', requestId, request }));
+  }
+
+  #mayKnowMore(request: RaftRequest): boolean {
+    if (request.type === 'fetch') return this.lacks({ epoch: request.lastFetchedEpoch, endOffset: request.fetchOffset });
+    return ['vote', 'beginQuorumEpoch', 'endQuorumEpoch', 'updateVoter'].includes(request.type);
   }
 
   #dispatch(event: RaftEvent): void {

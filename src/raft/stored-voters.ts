@@ -1,5 +1,6 @@
 import type { Disk } from '#platform';
 import { batchesIn, KafkaError, ProtocolError } from '#protocol';
+import type { DeliveredSnapshot } from './commit-feed.ts';
 import { readBatchInfos } from './control-records.ts';
 import { metadataTopicName } from './metadata-log.ts';
 import { votingMembers } from './voters.ts';
@@ -23,6 +24,27 @@ export async function readStoredVoters(disk: Disk, root: string): Promise<readon
     if (!(error instanceof KafkaError || error instanceof ProtocolError)) throw error;
   }
   return undefined;
+}
+
+/**
+ * Reads the metadata records of a stopped broker in the same way: those of its latest snapshot, and all later ones.
+ * @throws KafkaError, ProtocolError if a file is corrupt
+ */
+export async function readStoredMetadata(disk: Disk, root: string): Promise<DeliveredSnapshot> {
+  const directory = `${root}/${metadataTopicName}-0`;
+  const names = disk.stat(directory) === undefined ? [] : disk.list(directory).sort();
+  const snapshot = names.findLast((name) => name.endsWith('.checkpoint'));
+  const stored = { endOffset: BigInt(snapshot?.split('-')[0] ?? 0), leaderEpoch: 0, lastContainedLogTimestamp: 0, records: [] as Buffer[] };
+  for (const name of [snapshot ?? [], names.filter((name) => name.endsWith('.log'))].flat()) {
+    for (const batch of batchesIn(await readFile(disk, `${directory}/${name}`))) {
+      if (name !== snapshot && batch.baseOffset < stored.endOffset) continue;
+      if (!batch.isValidCrc()) throw new KafkaError('CORRUPT_MESSAGE', `${directory}/${name} is corrupt`);
+      if (name !== snapshot) stored.endOffset = batch.lastOffset + 1n;
+      stored.leaderEpoch = batch.partitionLeaderEpoch;
+      if (!batch.isControl) for (const { value } of batch.records()) stored.records.push(value!);
+    }
+  }
+  return stored;
 }
 
 async function readFile(disk: Disk, path: string): Promise<Buffer> {

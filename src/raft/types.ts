@@ -245,8 +245,10 @@ export type RaftEvent =
   | { readonly type: 'snapshotReady'; readonly snapshot: SnapshotId; readonly voters: readonly Voter[] }
   /** A fetched snapshot was corrupt and has been deleted. */
   | { readonly type: 'snapshotCorrupt'; readonly snapshot: SnapshotId }
-  /** Lets the only voter lead; see {@link RaftConfig.holdsOnlyVoter}. */
+  /** Lets a held voter start elections; see {@link RaftConfig.holdsOnlyVoter} and {@link RaftConfig.holdsOtherVoters}. */
   | { readonly type: 'release' }
+  /** An observer has these batches after the records that end at `after`. */
+  | { readonly type: 'adopt'; readonly after: EpochEnd; readonly batches: readonly BatchInfo[]; readonly bytes: Buffer }
   /** Gives up leadership. If `shutdown` is true, the node also leaves the quorum. */
   | { readonly type: 'resign'; readonly epoch: number | undefined; readonly shutdown: boolean };
 
@@ -331,6 +333,8 @@ export interface RaftConfig {
   readonly formsCluster: boolean;
   /** Whether a node that starts as the only voter waits for the event `release`. Its log may be a copy from before other voters joined. */
   readonly holdsOnlyVoter: boolean;
+  /** Whether a node that starts as one of several voters waits too. All logs may be copies, of which the latest must win. */
+  readonly holdsOtherVoters: boolean;
 }
 
 export const defaultRaftConfig: RaftConfig = {
@@ -346,4 +350,5 @@ export const defaultRaftConfig: RaftConfig = {
   maxVoters: 5,
   formsCluster: true,
   holdsOnlyVoter: false,
+  holdsOtherVoters: false,
 };

@@ -62,6 +62,8 @@ export interface PartitionDependencies extends LeaderContext {
   readonly traffic: TopicTraffic;
   readonly highWatermarks?: HighWatermarkHold;
   readonly tiering?: TieringDependencies | undefined;
+  /** See `ReplicaManager.drain`. */
+  isDraining?(): boolean;
   /** Why this broker accepts no records for a partition that it leads; undefined if it does. */
   explainReadOnly?: ((partition: Partition, step: 'append' | 'acknowledge') => string | undefined) | undefined;
   /** Whether `brokerEpoch` is the epoch of the current broker registration in the metadata. */
@@ -574,6 +576,8 @@ export class Partition {
     this.checkLeader();
     const leader = this.#leader!;
     if (this.hasLostLease) throw this.#lostLeaseError();
+    if (leader.isr.length > 1 && this.#host.isDraining?.())
+      throw new KafkaError('NOT_LEADER_OR_FOLLOWER', `this broker is shutting down, and hands ${this.name} over`);
     const readOnly = this.#host.explainReadOnly?.(this, 'append');
     if (readOnly !== undefined) throw new KafkaError('NOT_ENOUGH_REPLICAS', readOnly);
     // Even a transaction marker would take the offset of a restored record. Producers and coordinators retry after this error.

@@ -10,7 +10,7 @@ import {
   type ReportedLog,
   type TopicImage,
 } from '#metadata';
-import { backoffMs, backoffs, type Clock, type Logger, LogLimiter, Semaphore, type Timer } from '#platform';
+import { backoffMs, backoffs, type Clock, type Logger, LogLimiter, Semaphore, sleep, type Timer } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import type { AlterPartitionRequestInput, AlterPartitionResponse } from '#protocol/apis/alter-partition.ts';
 import type { AssignReplicasToDirsRequestInput, AssignReplicasToDirsResponse } from '#protocol/apis/assign-replicas-to-dirs.ts';
@@ -30,6 +30,7 @@ import { ReplicationThrottle, type ThrottleSettings } from './replication-thrott
 import { TopicTraffic } from './topic-traffic.ts';
 
 const checkIntervalMs = 250;
+const drainPollMs = 2;
 /**
  * Idle partitions are checked only in every 16th periodic check, which is every 4 s. Checking thousands of partitions each time would take
  * too long.
@@ -115,6 +116,7 @@ export class ReplicaManager {
   #onApplied: (offset: bigint) => void = () => {};
   readonly #leadershipListeners: LeadershipListener[] = [];
   #isChecking = false;
+  #isDraining = false;
   #hasDeletedStrays = false;
   /** Whether the first metadata image with the registration of this broker process has arrived. */
   #hasStarted = false;
@@ -185,12 +187,16 @@ export class ReplicaManager {
   describeRecordsMissingOnLeaders(): string | undefined {
     const followed = [...this.partitions.offline.values()]
       .filter(({ failure }) => failure instanceof CommittedRecordsMissingError)
-      .map(({ topicId, index }) => `${this.#image?.topics.byId(topicId)?.name}-${index}`);
+      .map(({ topicId, index }) => ({ topic: this.#image?.topics.byId(topicId)?.name, index }));
     const led = [...this.#withMissingOffsets].filter(({ leader, topic, index }) => leader && this.logs.hasMissingOffsets(topic, index));
-    const names = [...followed, ...led.map(({ name }) => name)];
+    const names = [...followed, ...led].map(({ topic, index }) => `${topic}-${index}`);
     if (names.length === 0) return undefined;
     const listed = `${names.slice(0, 3).join(', ')}${names.length > 3 ? ', ...' : ''}`;
-    return `the leader lacks committed records of ${listed}, which another replica may have: see docs/operating/lost-disks.md`;
+    const advice =
+      followed.length === 0
+        ? 'see docs/operating/lost-disks.md'
+        : `to set those of this broker aside, set unclean.leader.election.enable=true for ${followed[0]!.topic} until it is in sync`;
+    return `the leader lacks committed records of ${listed}, which another replica may have: ${advice}`;
   }
 
   /** Describes the logs among which the controller must choose, because no replica is known to have all committed records. */
@@ -244,6 +250,22 @@ export class ReplicaManager {
    */
   resign(): void {
     for (const partition of this.partitions.all()) if (partition.leader !== undefined) partition.resign();
+  }
+
+  /**
+   * Refuses further records for partitions that another broker can lead, and waits until the followers have the earlier ones. Call it before a
+   * controlled shutdown. The next leader would otherwise lack records, of which nobody could tell after the restart whether they mattered.
+   */
+  async drain(timeoutMs: number): Promise<void> {
+    const { clock } = this.#options;
+    const deadline = clock.monotonic() + timeoutMs;
+    this.#isDraining = true;
+    for (const partition of this.partitions.all()) {
+      const isBehind = (id: number) =>
+        (partition.leader!.progressOf(id)?.logEndOffset ?? Number.POSITIVE_INFINITY) < partition.log.logEndOffset;
+      while (partition.isWaitingForFollowers && partition.leader?.isr.some(isBehind) && clock.monotonic() < deadline)
+        await sleep(clock, drainPollMs);
+    }
   }
 
   /**
@@ -400,6 +422,7 @@ export class ReplicaManager {
       logger,
       traffic,
       highWatermarks: this.highWatermarks,
+      isDraining: () => this.#isDraining,
       tiering: this.#options.tiering,
       explainReadOnly: this.#options.explainReadOnly,
       mayJoinIsr: (brokerId, epoch) => this.#mayJoinIsr(brokerId, epoch),

@@ -7,10 +7,10 @@ export type MessageToSupervisor =
   /** The broker stops, because its terminal was closed. On Windows, `up` gets this signal only after its brokers have exited. */
   | { readonly type: 'hangup' }
   /**
-   * The reason why the broker cannot serve requests yet; undefined when it is ready. A broker that has joined may still apply --init.
+   * The reason why the broker cannot serve requests yet; undefined when it is ready.
    * A retired broker stays outside the cluster.
    */
-  | { readonly type: 'readiness'; readonly problem?: string; readonly hasJoined?: boolean; readonly isRetired?: boolean }
+  | { readonly type: 'readiness'; readonly problem?: string; readonly isRetired?: boolean }
   /** The broker may need this much longer to stop, for its last upload. */
   | { readonly type: 'stopping'; readonly delayMs: number }
   /** Lists the faults of all brokers, after an optional change. */

@@ -45,8 +45,8 @@ export interface SupervisorEvents {
 /** Runs a broker as a child process and restarts it after a crash. */
 export class SupervisedBroker {
   readonly plan: PlannedBroker;
-  /** True once the broker has joined its cluster, even if it is not ready yet. */
-  hasJoined = false;
+  /** True once the broker responds to its peers, even if it is not ready yet. */
+  hasStarted = false;
   /** True if the broker has started with the data of a retired broker, so that it does not get ready. */
   isRetired = false;
   /** True if the broker has reported an error when it was stopped, such as records that the bucket lacks. */
@@ -178,7 +178,7 @@ export class SupervisedBroker {
     if (message.type === 'readiness') {
       this.#problem = message.problem;
       this.isRetired = message.isRetired === true;
-      this.hasJoined ||= message.problem === undefined || message.hasJoined === true;
+      this.hasStarted = true;
       if (message.problem !== undefined) return;
       if (this.#hasBeenReady) this.#events.note(`Broker ${this.plan.id} running on :${this.plan.port}`);
       this.#hasBeenReady = true;

@@ -50,13 +50,13 @@ export class SupervisorConnection implements ClusterControls {
   }
 
   /** Tells `up` when the broker is ready, and until then, why it is not. This is faster than an HTTP request of `up`. */
-  async reportReadiness(status: Pick<Broker['status'], 'readiness' | 'state' | 'isRetired'>): Promise<void> {
+  async reportReadiness(status: Pick<Broker['status'], 'readiness' | 'isRetired'>): Promise<void> {
     let reported: string | undefined;
     for (;;) {
       const { ready, why } = status.readiness();
       if (ready) return this.#send({ type: 'readiness' });
-      const { isRetired, state } = status;
-      const message = { type: 'readiness', problem: why, hasJoined: state === 'running', isRetired } as const;
+      const { isRetired } = status;
+      const message = { type: 'readiness', problem: why, isRetired } as const;
       if (JSON.stringify(message) !== reported) this.#send(message);
       reported = JSON.stringify(message);
       await sleep(this.#clock, isRetired ? retiredIntervalMs : readinessIntervalMs);

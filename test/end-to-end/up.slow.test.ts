@@ -229,3 +229,35 @@ test('a broker of `up` can be stopped, paused and isolated over HTTP, and works 
   await change(1, { state: 'paused' });
   expect(await stopped(program), program.output + program.errors).toBe(0);
 }, 120_000);
+
+const counts = [1, 2, 3, 4];
+
+test.each(
+  counts.flatMap((first) => counts.map((second) => [first, second] as const)),
+)('after `up --count=%i`, `up --count=%i` serves all records, or refuses with a count that does', async (firstCount, secondCount) => {
+  const directory = newDirectory();
+  const [port] = (await freePorts(4)) as [number];
+  const partitions = [0, 1, 2, 3];
+  const start = async (count: number | string) => {
+    const program = up(directory, port, `--count=${count}`, '--json');
+    await Promise.race([program.until('\n').catch(() => program.ended), program.ended]);
+    return program;
+  };
+  const produce = async (partition: number) => (await post(port, '/produce', { topic: 'test', partition, message: 'kept' })).body;
+  const first = await start(firstCount);
+  await post(port, '/create-topic', { topic: 'test', partitions: partitions.length });
+  for (const partition of partitions) expect(await produce(partition)).toBe('{"offset":0}');
+  expect(await stopped(first)).toBe(0);
+
+  let second = await start(secondCount);
+  if (secondCount < firstCount && second.output === '') {
+    expect(await second.ended).toBe(2);
+    second = await start(/Use --count=(\d)/.exec(second.errors)![1]!);
+  }
+
+  for (const partition of partitions) {
+    expect((await get(port, `/consume?topic=test&partition=${partition}&offset=0`)).body, second.errors).toContain('kept');
+    expect(await produce(partition), second.errors).toBe('{"offset":1}');
+  }
+  expect(await stopped(second)).toBe(0);
+});

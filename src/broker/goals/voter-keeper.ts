@@ -32,7 +32,17 @@ export interface VoterKeeperOptions {
   readonly nodeId: number;
   readonly clock: Clock;
   readonly log: Logger;
-  readonly raft: Pick<Raft, 'voters' | 'committedVoters' | 'describeQuorum' | 'addRaftVoter' | 'removeRaftVoter' | 'announceLeader'>;
+  readonly raft: Pick<
+    Raft,
+    | 'voters'
+    | 'isFounding'
+    | 'hasInitialVoters'
+    | 'committedVoters'
+    | 'describeQuorum'
+    | 'addRaftVoter'
+    | 'removeRaftVoter'
+    | 'announceLeader'
+  >;
   readonly controller: Pick<ControllerService, 'change'>;
 }
 
@@ -105,7 +115,7 @@ export class VoterKeeper {
    * @returns true if no change is due
    */
   async step(drained: readonly number[]): Promise<boolean> {
-    const { clock, log } = this.#options;
+    const { clock, log, raft } = this.#options;
     this.#announceLeader();
     await this.#keepFiveVoters();
     const layout = await this.#readLayout(this.#state.image, drained);
@@ -122,7 +132,9 @@ export class VoterKeeper {
     this.isBlocked = change === undefined && layout.members.some(({ isLeaving }) => isLeaving);
     if (change === undefined) return true;
     const gracePeriod = this.#gracePeriod;
-    const isUrgent = readGoals(this.#state.image).retiring.length > 0 || layout.members.some(({ isLeaving }) => isLeaving);
+    // All founders vote at first, which no operator has chosen.
+    const areFounders = raft.hasInitialVoters && !raft.isFounding && !layout.members.some(({ isPinned }) => isPinned);
+    const isUrgent = areFounders || readGoals(this.#state.image).retiring.length > 0 || layout.members.some(({ isLeaving }) => isLeaving);
     if (!isUrgent && gracePeriod?.delays === change.type && gracePeriod.target === target && clock.monotonic() < gracePeriod.until)
       return true;
 
@@ -194,9 +206,10 @@ export class VoterKeeper {
       isLeaving: (hasSuccessors ? retiring : drained).includes(id) || isRetired(image, id, directoryId),
       isPinned: image.brokers.get(id) === undefined,
     }));
-    const staying = image.brokers.all().filter(({ id }) => !retiring.includes(id)).length;
-    const isShrinking = drained.length > 0 && staying < 3;
-    return { members, leaderId: nodeId, target: configs.broker(image, targetConfig), isShrinking };
+    const staying = image.brokers.all().filter(({ id }) => drained.length === 0 || !retiring.includes(id)).length;
+    // A voter that is no broker may be one that has not registered yet.
+    const isIncomplete = drained.length === 0 && (raft.isFounding || members.some(({ isPinned }) => isPinned));
+    return { members, leaderId: nodeId, target: configs.broker(image, targetConfig), expectsThird: staying >= 3 || isIncomplete };
   }
 
   #add(voterId: number) {

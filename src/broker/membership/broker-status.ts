@@ -202,7 +202,7 @@ export class BrokerStatus {
   }
 
   get #noControllerReason(): string {
-    return explainLostMajority(this.#options.raft) ?? `${noControllerMessage}${this.#unreachablePeers()}`;
+    return explainLostMajority(this.#options.raft) ?? `${this.#options.explainWait() ?? noControllerMessage}${this.#unreachablePeers()}`;
   }
 
   #unreachablePeers(): string {

@@ -1,11 +1,10 @@
-import { isRetired, type MetadataImage, MetadataLoader, readGoals } from '#metadata';
+import { isInternalTopic, isRetired, type MetadataImage, MetadataLoader, readGoals } from '#metadata';
 import {
   type Address,
   background,
   type Disk,
   formatAddress,
   ignoreError,
-  isDnsName,
   isSameAddress,
   LogLimiter,
   NetworkError,
@@ -17,12 +16,20 @@ import { compareClusters, type Standing } from '#protocol/extensions/compare-clu
 import { ClusterMismatchError, readJsonWithChecksum, writeJsonWithChecksum } from '#raft';
 import type { BrokerParts } from '../broker-parts.ts';
 import { interBrokerAddress } from '../replicas/replication-peers.ts';
-import { claimError, hasRecords, saveClaim } from './claim.ts';
-import { isOtherCluster, mayLeadAlone, yieldsToClaim, yieldsToLateBroker } from './identity-rules.ts';
+import { claimError, hasOwnData, hasRecords, removeClaim, saveClaim } from './claim.ts';
+import {
+  decideStart,
+  explainConflict,
+  isOtherCluster,
+  type Peer,
+  type StartFacts,
+  yieldsToClaim,
+  yieldsToLateBroker,
+} from './identity-rules.ts';
 
 const peersFile = 'peers.json';
 const intervalMs = 1000;
-/** The interval while this broker is the only voter and waits for its peers. */
+/** The interval while this broker is a held voter. */
 const heldIntervalMs = 100;
 const requestTimeoutMs = 2000;
 
@@ -31,7 +38,7 @@ const nobody: Member = { id: -1, host: '', port: 0 };
 
 export interface IdentityCheckOptions {
   readonly platform: Pick<Platform, 'clock' | 'disk'>;
-  readonly parts: Pick<BrokerParts, 'client' | 'endpoints' | 'log' | 'logDirectory' | 'raft'>;
+  readonly parts: Pick<BrokerParts, 'claim' | 'client' | 'endpoints' | 'log' | 'logDirectory' | 'raft'>;
   /** The addresses in `--peers`. */
   readonly peers: readonly Address[];
   image(): MetadataImage;
@@ -48,39 +55,40 @@ export interface IdentityCheckOptions {
  */
 export class IdentityCheck {
   readonly #options: IdentityCheckOptions;
-  /** The last response from each address in `--peers`. 'unknown' is that of an older version, or of Apache Kafka. */
+  /** The addresses in `--peers`, of the other voters at the start, and of a cluster that has claimed this broker. */
+  readonly #addresses: readonly Address[];
+  /** The last response from each of them. 'unknown' is that of an older version, or of Apache Kafka. */
   readonly #answers = new Map<Address, Standing | 'unknown'>();
+  /** The brokers that have responded to their latest call, by address. */
+  readonly #responders = new Map<string, Standing>();
   /** The addresses to which a request is in flight. */
   readonly #calling = new Set<string>();
   readonly #warnings: LogLimiter;
   /** The metadata in the log of the only voter, before it may lead. */
-  #storedImage: MetadataImage | undefined;
+  #stored: { readonly logEndOffset: bigint; image?: MetadataImage } | undefined;
   /** The only voter has led all epochs up to this one. Its log may lack the last one, after a power failure. */
   readonly #epochAtStart: number;
   /** `--peers` of the last run that has joined the cluster. Only these addresses can belong to brokers that it has retired. */
   #formerPeers: readonly string[];
   #lastNewAnswerAt = 0;
+  #waitReason: string | undefined;
   #timer: Timer | undefined;
   #isStopped = false;
 
   constructor(options: IdentityCheckOptions) {
     this.#options = options;
+    const { raft, claim } = options.parts;
+    const voters = raft.isHeld ? raft.voters.filter(({ id }) => id !== raft.nodeId).map(({ address }) => address) : [];
+    const unlisted = [...voters, ...(claim?.addresses ?? [])].filter((one) => !options.peers.some((peer) => isSameAddress(peer, one)));
+    this.#addresses = [...options.peers, ...unlisted];
     this.#formerPeers = readPeers(options.platform.disk, options.parts.logDirectory.path);
     this.#epochAtStart = options.parts.raft.leader.leaderEpoch;
     this.#warnings = new LogLimiter(options.platform.clock, { intervalMs: 60_000 });
   }
 
   start(): void {
-    const { platform, parts, image } = this.#options;
-    this.#lastNewAnswerAt = platform.clock.monotonic();
+    this.#lastNewAnswerAt = this.#options.platform.clock.monotonic();
     this.#callAll();
-    if (!parts.raft.isHeld) return;
-    const loader = new MetadataLoader({ clock: platform.clock, log: parts.log });
-    void parts.raft.replay(loader).then(
-      () => this.#useStoredImage(loader.image),
-      // This broker has found a leader, which has truncated the log.
-      () => this.#useStoredImage(image()),
-    );
   }
 
   stop(): void {
@@ -88,36 +96,59 @@ export class IdentityCheck {
     this.#timer?.cancel();
   }
 
-  /** Why the only voter does not lead yet; undefined for any other broker. */
+  /** Why this broker has no controller, if the responses of its peers explain that. */
   explainWait(): string | undefined {
-    if (!this.#options.parts.raft.isHeld) return undefined;
-    const later = this.#findLaterPeer();
-    if (later !== undefined)
-      return `the data directory is an older copy: broker ${later.id} has later metadata, so this broker waits for a controller. If none can be elected, see "quorum recover --help"`;
-    const silent = this.#silentPeers().map(formatAddress).join(', ') || 'its peers';
-    return `this broker is the only voter, and waits for ${silent} to confirm that its data directory is no older copy. If a broker is gone for good, remove it from --peers`;
+    const { raft } = this.#options.parts;
+    const conflict = explainConflict(this.#describeLog(), [...this.#responders.values()], (end) => raft.lacks(end));
+    return conflict ?? (raft.isHeld ? this.#waitReason : undefined);
   }
 
   /** Handles CompareClusters. */
   async respond({ sender, claimed }: RequestOf<typeof compareClusters>): Promise<ResponseInput<typeof compareClusters>> {
+    const { raft } = this.#options.parts;
     const own = await this.#describeSelf();
     if (isOtherCluster(own, sender)) {
       if (yieldsToClaim(own, sender, claimed)) this.#giveWay(sender);
       // The broker that the founders have waited for may be back. Only a call to its address in `--peers` can prove that.
-      else if (own.isFounding && sender.sinceMs < own.sinceMs) this.#callPeersNow();
-    } else if (claimed.id === own.id && this.#leadsOlderCopy(sender)) {
+      else if (own.isFounding && sender.sinceMs < own.sinceMs) this.#callNow(this.#options.peers);
+    } else if ((claimed.id === own.id || raft.isUnconfirmed) && this.#leadsOlderCopy(sender)) {
       this.#giveWay(sender);
+    } else if (own.isHeld && ![...this.#answers.values()].some((answer) => answer !== 'unknown' && answer.id === sender.id)) {
+      this.#callNow(this.#addresses);
     }
-    return { errorCode: 'NONE', responder: own };
+    if (this.#stored?.image?.brokers.get(sender.id) !== undefined) this.#confirmWith(sender);
+    // An observer cannot be elected, so it passes its later metadata on.
+    const shares = sender.isHeld && sender.clusterId === own.clusterId && claimed.id === -1 && !own.voters.some(({ id }) => id === own.id);
+    const laterMetadata = shares ? await raft.readAfter(logEndOf(sender)) : Buffer.alloc(0);
+    return { errorCode: 'NONE', responder: own, laterMetadata };
   }
 
-  #useStoredImage(image: MetadataImage): void {
-    this.#storedImage = image;
-    this.#decide();
+  /** The metadata of the whole log. Undefined while it is being read. */
+  #readStoredImage(): MetadataImage | undefined {
+    const { logEndOffset } = this.#options.parts.raft;
+    if (this.#stored !== undefined && (this.#stored.logEndOffset === logEndOffset || this.#stored.image === undefined))
+      return this.#stored.image;
+    this.#stored = { logEndOffset };
+    void this.#replayLog().then((image) => {
+      this.#stored = { logEndOffset, image };
+      this.#decide();
+    });
+    return undefined;
+  }
+
+  #replayLog(): Promise<MetadataImage> {
+    const { platform, parts, image } = this.#options;
+    const loader = new MetadataLoader({ clock: platform.clock, log: parts.log });
+    // The replay fails if this broker has found a leader, which has truncated the log.
+    return parts.raft.replay(loader).then(() => loader.image, image);
+  }
+
+  get #latestImage(): MetadataImage {
+    return (this.#options.parts.raft.isHeld ? this.#stored?.image : undefined) ?? this.#options.image();
   }
 
   #callAll(): void {
-    const { platform, parts, peers, hasJoined } = this.#options;
+    const { platform, parts, hasJoined } = this.#options;
     const { raft } = parts;
     if (this.#isStopped) return;
     this.#timer = platform.clock.after(raft.isHeld ? heldIntervalMs : intervalMs, () => this.#callAll());
@@ -125,14 +156,14 @@ export class IdentityCheck {
     for (const member of this.#findMissingMembers())
       for (const address of this.#findPeersOf(member)) this.#inBackground(this.#claim(address, member));
     if (hasJoined()) this.#rememberPeers();
-    if (!hasJoined() || raft.isFounding) for (const address of peers) this.#inBackground(this.#ask(address));
+    if (!hasJoined() || raft.isFounding || raft.isUnconfirmed)
+      for (const address of this.#addresses) this.#inBackground(this.#ask(address));
     this.#decide();
   }
 
-  #callPeersNow(): void {
-    const { parts, peers } = this.#options;
-    for (const address of peers) {
-      parts.client.resetBackoff({ id: 'anyone', address });
+  #callNow(addresses: readonly Address[]): void {
+    for (const address of addresses) {
+      this.#options.parts.client.resetBackoff({ id: 'anyone', address });
       this.#inBackground(this.#ask(address));
     }
   }
@@ -190,142 +221,186 @@ export class IdentityCheck {
 
   async #ask(address: Address): Promise<void> {
     const { platform, parts, image } = this.#options;
-    const { own, other } = (await this.#call(address, nobody)) ?? {};
+    const { own, other, laterMetadata } = (await this.#call(address, nobody)) ?? {};
     if (own === undefined || other === undefined) return;
+    if (laterMetadata?.length && other !== 'unknown' && this.#isWitness(other) && parts.raft.state === 'unattached') {
+      parts.log.info({ from: other.id }, 'copying later metadata from a broker that is no voter');
+      parts.raft.adopt(logEndOf(own), laterMetadata);
+      this.#lastNewAnswerAt = platform.clock.monotonic();
+      this.#answers.delete(address);
+      return;
+    }
     if (!this.#answers.has(address)) this.#lastNewAnswerAt = platform.clock.monotonic();
     this.#answers.set(address, other);
+    this.#confirmWith(other);
     const isMember = (id: number) => image().brokers.get(id) !== undefined || parts.raft.voters.some((voter) => voter.id === id);
     if (other === 'unknown' || !own.isFounding || !isOtherCluster(own, other) || isMember(other.id)) this.#decide();
     else if (yieldsToLateBroker(own, other, image().topics.size > 0)) this.#giveWay({ ...other, ...address });
     else await this.#claim(address, other);
   }
 
+  /** Lets the second of two brokers settle whether the only voter leads from an older copy. */
+  #confirmWith(other: Standing | 'unknown'): void {
+    const { raft } = this.#options.parts;
+    if (!raft.isUnconfirmed || !raft.hasCaughtUp || this.#isStopped) return;
+    if (other !== 'unknown' && (other.id === raft.nodeId || !this.#isWitness(other))) return;
+    if (other !== 'unknown' && this.#leadsOlderCopy(other)) this.#giveWay(other);
+    else raft.confirm();
+  }
+
   /** @returns undefined if there is no response, or if the same request is in flight */
-  async #call(address: Address, claimed: Member): Promise<{ own: Standing; other: Standing | 'unknown' } | undefined> {
+  async #call(
+    address: Address,
+    claimed: Member,
+  ): Promise<{ own: Standing; other: Standing | 'unknown'; laterMetadata?: Buffer } | undefined> {
     const key = `${claimed.id} ${formatAddress(address)}`;
     if (this.#calling.has(key)) return undefined;
     this.#calling.add(key);
     try {
       const own = await this.#describeSelf();
       const options = { channel: 'identity', timeoutMs: requestTimeoutMs };
-      const other = await this.#options.parts.client
+      const answer = await this.#options.parts.client
         .send({ id: 'anyone', address }, compareClusters, { sender: own, claimed }, options)
         .then(
-          ({ errorCode, responder }) => (errorCode === 'NONE' ? responder : undefined),
+          ({ errorCode, responder: other, laterMetadata }) => (errorCode === 'NONE' ? { other, laterMetadata } : undefined),
           (error: unknown) => {
             if (error instanceof NetworkError) return undefined;
-            if (error instanceof KafkaError && error.errorName === 'UNSUPPORTED_VERSION') return 'unknown' as const;
+            if (error instanceof KafkaError && error.errorName === 'UNSUPPORTED_VERSION') return { other: 'unknown' } as const;
             throw error;
           },
         );
-      return other && { own, other };
+      this.#responders.delete(formatAddress(address));
+      if (typeof answer?.other === 'object') {
+        this.#responders.set(formatAddress(address), answer.other);
+        if (answer.other.clusterId === own.clusterId) this.#options.parts.raft.noteReplica(answer.other);
+      }
+      return answer && { own, ...answer };
     } finally {
       this.#calling.delete(key);
     }
   }
 
-  /** Lets the only voter lead, or stops a broker whose data directory and `--peers` do not belong together. */
+  /** Carries out {@link decideStart}. */
   #decide(): void {
-    const { platform, parts, hasJoined } = this.#options;
-    const { raft, log } = parts;
-    if (this.#isStopped || hasJoined() || (raft.isHeld && this.#storedImage === undefined)) return;
-    if (raft.isHeld) {
-      const silent = this.#silentPeers();
-      const former = this.#others.filter((address) => this.#formerPeers.includes(formatAddress(address)));
-      const retired = Math.min(readGoals(this.#storedImage!).retired.size, former.filter((address) => silent.includes(address)).length);
-      const waitedMs = platform.clock.monotonic() - this.#lastNewAnswerAt;
-      const isConfirmed =
-        this.#findLaterPeer() === undefined && mayLeadAlone({ peers: this.#others.length, silent: silent.length, retired, waitedMs });
-      if (isConfirmed || this.#wasRecovered) {
-        if (silent.length > 0) log.info({ silent: silent.map(formatAddress) }, 'leading without a response from all peers');
-        raft.release();
-        return;
-      }
-    } else if (raft.voters.length === 1 && raft.voters[0]!.id === raft.nodeId) {
+    const { platform, parts, hasJoined, image } = this.#options;
+    const { raft, log, logDirectory, claim } = parts;
+    if (this.#isStopped) return;
+    if (hasJoined()) {
+      if (raft.isHeld && !this.#isOnlyVoter) raft.release();
       return;
     }
-    const others = this.#others;
-    // DNS may be at fault instead of `--peers`, if the metadata log has a voter with this name.
-    const mayBeStale = (address: Address) => isDnsName(address.host) && raft.voters.some((voter) => isSameAddress(voter.address, address));
-    if (others.length === 0 || !others.every((address) => this.#isUnrelated(address) && !mayBeStale(address))) return;
-    const other = this.#answers.get(others[0]!) as Standing;
-    // This broker has only heard the id of a cluster, whose founders may have given way since.
-    if (raft.logEndOffset === 0n && !hasRecords(parts.logDirectory)) {
+    const metadata = raft.isHeld && this.#isOnlyVoter ? this.#readStoredImage() : image();
+    if (metadata === undefined) return;
+    const facts = this.#collectFacts(metadata);
+    const decision = decideStart(facts);
+    if (decision.action === 'wait') this.#waitReason = decision.reason;
+    else if (decision.action === 'leave') this.#leave(decision.address, decision.other);
+    else if (raft.isHeld) {
+      const silent = facts.peers.filter(({ answer }) => answer === undefined).map(({ address }) => formatAddress(address));
+      if (silent.length > 0 && this.#isOnlyVoter) log.info({ silent }, 'leading without a response from all peers');
+      if (claim !== undefined) this.#inBackground(removeClaim(platform.disk, logDirectory));
+      raft.release(decision);
+    }
+  }
+
+  #collectFacts(metadata: MetadataImage): StartFacts {
+    const { platform, parts, peers } = this.#options;
+    const own = this.#describeLog();
+    const describe = (address: Address): Peer[] => {
+      const answer = this.#answers.get(address);
+      if (isSameAddress(address, own) || (typeof answer === 'object' && answer.directoryId === own.directoryId)) return [];
+      const age = this.#formerPeers.includes(formatAddress(address)) ? 'former' : 'new';
+      const provesOlderCopy = typeof answer === 'object' && this.#provesOlderCopy(answer);
+      return [{ address, answer, listed: peers.includes(address) ? age : 'no', provesOlderCopy }];
+    };
+    return {
+      own,
+      peers: this.#addresses.flatMap(describe),
+      waitedMs: platform.clock.monotonic() - this.#lastNewAnswerAt,
+      brokers: metadata.brokers.all().flatMap(({ id }) => (id === own.id ? [] : [interBrokerAddress(id, metadata)!])),
+      retired: readGoals(metadata).retired.size,
+      wasRecovered: this.#wasRecovered,
+      claim: parts.claim,
+    };
+  }
+
+  #leave(address: Address, other: Standing): void {
+    const { raft, logDirectory, claim } = this.#options.parts;
+    // An empty broker has only heard the id of a cluster, whose founders may have given way since.
+    if (claim?.clusterId === other.clusterId || (raft.logEndOffset === 0n && !hasRecords(logDirectory))) {
       this.#giveWay(other);
       return;
     }
-    const { clusterId } = other;
     this.stop();
     this.#options.onConflict(
       new ClusterMismatchError(
-        `The data directory belongs to cluster ${raft.clusterId}, but ${formatAddress(others[0]!)} belongs to cluster ${clusterId}. ` +
+        `The data directory belongs to cluster ${raft.clusterId}, but ${formatAddress(address)} belongs to cluster ${other.clusterId}. ` +
           'Correct --peers or --data. To join that cluster, move the data directory away, and start with a new one.',
       ),
     );
   }
 
-  /** The addresses in `--peers` that do not lead to this broker. */
-  get #others(): Address[] {
-    const { parts, peers } = this.#options;
-    return peers.filter((address) => {
-      const answer = this.#answers.get(address);
-      return !isSameAddress(address, parts.endpoints[0]!) && (typeof answer !== 'object' || answer.directoryId !== parts.raft.directoryId);
-    });
+  get #isOnlyVoter(): boolean {
+    const { voters, nodeId } = this.#options.parts.raft;
+    return voters.length === 1 && voters[0]!.id === nodeId;
   }
 
-  #silentPeers(): Address[] {
-    return this.#others.filter((address) => !this.#answers.has(address) || this.#isUnrelated(address));
-  }
-
-  /** Whether an address has another cluster. Founders do not count, because they give way to this broker or claim it. */
-  #isUnrelated(address: Address): boolean {
-    const answer = this.#answers.get(address);
-    if (typeof answer !== 'object' || answer.clusterId === null) return false;
-    return answer.clusterId !== this.#options.parts.raft.clusterId && !answer.isFounding;
-  }
-
-  /** Finds a peer which shows that the log of the only voter is an older copy. */
-  #findLaterPeer(): Standing | undefined {
+  /** Whether a peer has committed metadata that this log lacks, or records of an epoch that this voter has not led. */
+  #provesOlderCopy(peer: Standing): boolean {
     const { raft } = this.#options.parts;
-    const isLater = (peer: Standing) => peer.lastEpoch > this.#epochAtStart || raft.lacks(peer.committed);
-    return [...this.#answers.values()].filter((peer) => peer !== 'unknown').find((peer) => this.#isWitness(peer) && isLater(peer));
+    const hasOtherEpoch = (raft.isHeld || raft.isUnconfirmed) && peer.lastEpoch > this.#epochAtStart && raft.lacks(logEndOf(peer));
+    return this.#isWitness(peer) && (hasOtherEpoch || raft.lacks(peer.committed));
   }
 
-  /** Whether this broker leads as the only voter, although another member has committed metadata that it lacks. */
-  #leadsOlderCopy(sender: Standing): boolean {
+  /** Whether this broker leads as the only voter, although another member has later metadata. */
+  #leadsOlderCopy(peer: Standing): boolean {
     const { raft } = this.#options.parts;
-    const isOnlyVoter = raft.voters.length === 1 && raft.leader.leaderId === raft.nodeId;
-    return isOnlyVoter && raft.hasCaughtUp && !this.#wasRecovered && this.#isWitness(sender) && raft.lacks(sender.committed);
+    const leads = this.#isOnlyVoter && raft.leader.leaderId === raft.nodeId && raft.hasCaughtUp;
+    return leads && !this.#wasRecovered && this.#provesOlderCopy(peer);
   }
 
   /** A retired broker does not count. With another one, it may have elected a leader among the voters that it remembers. */
   #isWitness({ id, directoryId, clusterId }: Standing): boolean {
-    const { parts, image } = this.#options;
-    const metadata = (parts.raft.isHeld ? this.#storedImage : undefined) ?? image();
-    return clusterId === parts.raft.clusterId && !isRetired(metadata, id, directoryId);
+    return clusterId === this.#options.parts.raft.clusterId && !isRetired(this.#latestImage, id, directoryId);
   }
 
-  /** With `quorum recover`, the operator has decided that this log counts. */
   get #wasRecovered(): boolean {
     return this.#options.parts.raft.recordedVoters.some(({ awaited }) => awaited);
   }
 
-  #giveWay({ clusterId, host, port, voters }: Standing): void {
-    const { platform, parts, onConflict } = this.#options;
-    const { logDirectory, raft, endpoints } = parts;
+  #giveWay(other: Standing): void {
     if (this.#isStopped) return;
     this.stop();
+    void this.#recordClaim(other).then(this.#options.onConflict);
+  }
+
+  /** @returns the error that ends this run */
+  async #recordClaim({ clusterId, host, port, voters }: Standing): Promise<Error> {
+    const { platform, parts } = this.#options;
+    const { logDirectory, raft, endpoints } = parts;
+    const own = { host: endpoints[0]!.host, port: endpoints[0]!.port };
     const known = [{ host, port }, ...voters].map(({ host, port }) => [formatAddress({ host, port }), { host, port }] as const);
-    const addresses = [...new Map(known).values()].filter((address) => !isSameAddress(address, endpoints[0]!));
-    const claim = { clusterId: clusterId!, addresses };
+    const addresses = [...new Map(known).values()].filter((address) => !isSameAddress(address, own));
+    const alone = this.#isOnlyVoter && clusterId !== raft.clusterId && { ...own, hasTopics: hasUserTopics(await this.#replayLog()) };
+    const claim = { clusterId: clusterId!, addresses, ...(alone && { alone }) };
     // A broker that has not served needs no reminder: its next start asks its peers again.
-    const saved = raft.isHeld && hasRecords(logDirectory) ? Promise.resolve() : saveClaim(platform.disk, logDirectory, claim);
-    void saved.catch(ignoreError).then(() => onConflict(claimError(logDirectory, raft.clusterId, claim)));
+    const asksAgain = raft.isHeld && this.#isOnlyVoter && hasOwnData(logDirectory, claim);
+    if (!asksAgain) await saveClaim(platform.disk, logDirectory, claim).catch(ignoreError);
+    return claimError(logDirectory, raft.clusterId, claim);
   }
 
   async #describeSelf(): Promise<Standing> {
-    const { raft, endpoints, logDirectory } = this.#options.parts;
+    const { raft, logDirectory } = this.#options.parts;
     const sinceMs = BigInt(await raft.findFirstTimestamp());
+    return {
+      ...this.#describeLog(),
+      sinceMs,
+      hasRecords: hasRecords(logDirectory) || (this.#isOnlyVoter && hasUserTopics(this.#latestImage)),
+    };
+  }
+
+  #describeLog(): Omit<Standing, 'sinceMs' | 'hasRecords'> {
+    const { raft, endpoints } = this.#options.parts;
     const { host, port } = endpoints[0]!;
     return {
       id: raft.nodeId,
@@ -333,13 +408,21 @@ export class IdentityCheck {
       port,
       directoryId: raft.directoryId,
       clusterId: raft.clusterId ?? null,
-      sinceMs,
       voters: raft.voters.map(({ id, address }) => ({ id, ...address })),
       isFounding: raft.isFounding,
-      hasRecords: hasRecords(logDirectory),
+      isHeld: raft.isHeld,
+      logEndOffset: raft.logEndOffset,
       ...raft.position,
     };
   }
+}
+
+function hasUserTopics(image: MetadataImage): boolean {
+  return image.topics.all().some(({ name }) => !isInternalTopic(name));
+}
+
+function logEndOf({ lastEpoch: epoch, logEndOffset: endOffset }: Standing) {
+  return { epoch, endOffset };
 }
 
 /** The file is only a hint: without it, the only voter waits for more peers. */

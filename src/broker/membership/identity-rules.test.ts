@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Standing } from '#protocol/extensions/compare-clusters.ts';
-import { mayLeadAlone, yieldsToClaim, yieldsToLateBroker } from './identity-rules.ts';
+import { decideStart, type Peer, type StartFacts, yieldsToClaim, yieldsToLateBroker } from './identity-rules.ts';
 
 const member = (id: number) => ({ id, host: `broker-${id}`, port: 9092 });
 const standing = (id: number, changes: Partial<Standing>) =>
@@ -37,12 +37,64 @@ test.each([
   expect(yieldsToLateBroker(standing(2, { isFounding: true }), standing(1, late), hasTopics)).toBe(yields);
 });
 
-test.each([
-  { peers: 2, silent: 0, retired: 0, waitedMs: 0, leads: true },
-  { peers: 2, silent: 2, retired: 2, waitedMs: 0, leads: true },
-  { peers: 2, silent: 2, retired: 1, waitedMs: 1e9, leads: false },
-  { peers: 2, silent: 1, retired: 0, waitedMs: 9000, leads: false },
-  { peers: 2, silent: 1, retired: 0, waitedMs: 10_000, leads: true },
-])('the only voter waits for silent peers that are not retired: %o', ({ leads, ...facts }) => {
-  expect(mayLeadAlone(facts)).toBe(leads);
+const three = [1, 2, 3].map(member);
+const log = { clusterId: 'ours', voters: three, isHeld: true, lastEpoch: 5, logEndOffset: 50n };
+const silent = (id: number, listed: Peer['listed'] = 'former'): Peer => ({
+  address: member(id),
+  answer: undefined,
+  listed,
+  provesOlderCopy: false,
+});
+const up = (id: number, changes: Partial<Standing> = {}): Peer => ({ ...silent(id), answer: standing(id, { ...log, ...changes }) });
+const claim = { clusterId: 'theirs', addresses: [member(2)], alone: { ...member(1), hasTopics: true } };
+
+/** Returns the action of broker 1, and after how many seconds it comes. */
+function outcomeOf(voters: Standing['voters'], changes: Partial<StartFacts>): string {
+  const facts = {
+    own: standing(1, { ...log, voters }),
+    peers: [],
+    brokers: [],
+    retired: 0,
+    wasRecovered: false,
+    claim: undefined,
+    ...changes,
+  };
+  for (let seconds = 0; seconds < 60; seconds++) {
+    const decision = decideStart({ ...facts, waitedMs: seconds * 1000 });
+    if (decision.action !== 'wait')
+      return `${'isUnconfirmed' in decision && decision.isUnconfirmed ? 'lead unconfirmed' : decision.action} ${seconds}`;
+  }
+  return 'wait';
+}
+
+test.each<[string, Partial<StartFacts>, string]>([
+  ['all peers respond', { peers: [up(2), up(3)] }, 'go on 0'],
+  ['one of two is silent', { peers: [up(2), silent(3)] }, 'go on 10'],
+  ['both are silent', { peers: [silent(2), silent(3)] }, 'wait'],
+  ['both are retired', { peers: [silent(2), silent(3)], retired: 2 }, 'go on 0'],
+  ['two others are retired', { peers: [silent(2, 'new'), silent(3, 'new')], retired: 2 }, 'wait'],
+  ['its only peer is silent', { peers: [silent(2)], brokers: [member(2)] }, 'lead unconfirmed 10'],
+  ['its log and --peers name different brokers', { peers: [silent(2, 'new')], brokers: [member(3)] }, 'wait'],
+  ['its log has a third broker', { peers: [silent(2)], brokers: three.slice(1) }, 'wait'],
+  ['a peer has later metadata', { peers: [{ ...up(2), provesOlderCopy: true }] }, 'wait'],
+  ['its quorum was recovered', { peers: [silent(2), silent(3)], wasRecovered: true }, 'go on 0'],
+  ['its peer has another cluster', { peers: [up(2, { clusterId: 'theirs' })] }, 'leave 0'],
+  ['its claimant responds', { claim, peers: [{ ...up(2, { clusterId: 'theirs' }), listed: 'no' }] }, 'leave 0'],
+  ['its claimant is gone', { claim, peers: [silent(2, 'no')] }, 'go on 10'],
+  ['it has left the claimed address', { claim: { ...claim, alone: { ...member(7), hasTopics: true } } }, 'go on 0'],
+])('the only voter decides if %s', (_, facts, outcome) => {
+  expect(outcomeOf([member(1)], facts)).toBe(outcome);
+});
+
+test.each<[string, Peer[], string]>([
+  ['all have the same log', [up(2), up(3)], 'go on 0'],
+  ['a longer log has a lower epoch', [up(2), up(3, { lastEpoch: 4, logEndOffset: 90n })], 'go on 0'],
+  ['a voter has a higher epoch', [up(2), up(3, { lastEpoch: 6, logEndOffset: 9n })], 'go on 10'],
+  ['a voter has a longer log', [up(2), up(3, { logEndOffset: 51n })], 'go on 10'],
+  ['a voter is silent', [up(2), silent(3)], 'go on 10'],
+  ['an observer is silent', [up(2), up(3), silent(4)], 'go on 3'],
+  ['a voter has kept running', [up(2, { isHeld: false }), silent(3)], 'go on 0'],
+  ['a voter has a new disk', [up(2), up(3, { voters: [], isHeld: false })], 'go on 0'],
+])('one of three voters decides if %s', (_, peers, outcome) => {
+  expect(outcomeOf(three, { peers })).toBe(outcome);
 });

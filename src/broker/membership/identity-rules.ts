@@ -1,9 +1,14 @@
 /** Decides which of two histories gives way when brokers of one address list disagree. See docs/internals/raft.md, "Identity". */
-import { type Address, isSameAddress } from '#platform';
-import type { Standing } from '#protocol/extensions/compare-clusters.ts';
 
-/** How long the only voter waits for silent peers after a majority has responded, like the founders of a cluster. */
+import { compareLogPositions, type LogPosition } from '#metadata';
+import { type Address, formatAddress, isDnsName, isSameAddress } from '#platform';
+import type { Standing } from '#protocol/extensions/compare-clusters.ts';
+import type { Claim } from './claim.ts';
+
+/** How long a voter waits for silent peers, like the founders of a cluster. */
 const silentPeersGraceMs = 10_000;
+/** Several voters wait less for other brokers, because `--peers` often keeps the addresses of retired ones. */
+const silentObserversGraceMs = 3000;
 
 export function isOtherCluster(own: Standing, other: Standing): boolean {
   return own.clusterId !== null && other.clusterId !== null && own.clusterId !== other.clusterId;
@@ -27,13 +32,138 @@ export function yieldsToLateBroker(own: Standing, late: Standing, hasTopics: boo
   return late.sinceMs < own.sinceMs && (late.hasRecords || late.voters.length !== 1 || !hasTopics);
 }
 
+/** An address of another broker, and its last response. */
+export interface Peer {
+  readonly address: Address;
+  /** Undefined while it is silent. 'unknown' is the response of Apache Kafka. */
+  readonly answer: Standing | 'unknown' | undefined;
+  /** Whether the address is in `--peers`, and since when. Only a `former` one was there in the last run that has joined the cluster. */
+  readonly listed: 'no' | 'new' | 'former';
+  /** Whether its metadata proves that the log of the only voter is an older copy. */
+  readonly provesOlderCopy: boolean;
+}
+
+/** What a broker knows before it has joined its cluster. */
+export interface StartFacts {
+  readonly own: Pick<Standing, 'id' | 'host' | 'port' | 'clusterId' | 'voters' | 'isHeld'> & LogPosition;
+  readonly peers: readonly Peer[];
+  /** The time since the start, or since a peer has last told something new. */
+  readonly waitedMs: number;
+  /** The other brokers in the log of the only voter, and the number of those that it has retired. */
+  readonly brokers: readonly Address[];
+  readonly retired: number;
+  /** With `quorum recover`, the operator has decided that this log counts. */
+  readonly wasRecovered: boolean;
+  readonly claim: Claim | undefined;
+}
+
+export type StartDecision =
+  | { readonly action: 'wait'; readonly reason: string }
+  /** `isUnconfirmed`: an older copy would look the same, so the broker must keep calling its peer. */
+  | { readonly action: 'go on'; readonly isUnconfirmed?: boolean }
+  /** The data directory does not belong to the cluster of this peer. */
+  | { readonly action: 'leave'; readonly address: Address; readonly other: Standing };
+
+const goOn = { action: 'go on' } as const;
+
+/** Decides whether a broker that has just started may take part in its cluster, and start elections. */
+export function decideStart(facts: StartFacts): StartDecision {
+  const { own } = facts;
+  const isOnlyVoter = own.voters.length === 1 && own.voters[0]!.id === own.id;
+  if (!isOnlyVoter) return findOtherCluster(facts) ?? (own.isHeld ? decideColdStart(facts) : goOn);
+  const decision = own.isHeld ? (checkClaim(facts) ?? decideAlone(facts)) : goOn;
+  return decision.action === 'wait' ? (findOtherCluster(facts) ?? decision) : decision;
+}
+
+/** A claim holds while its cluster responds, and this broker keeps its address. */
+function checkClaim({ own, claim, peers, waitedMs }: StartFacts): StartDecision | undefined {
+  if (claim?.alone === undefined || !isSameAddress(claim.alone, own)) return undefined;
+  for (const { address, answer: other } of peers)
+    if (typeof other === 'object' && other.clusterId === claim.clusterId) return { action: 'leave', address, other };
+  if (waitedMs >= silentPeersGraceMs) return undefined;
+  const reason = `cluster ${claim.clusterId} has claimed this address. This broker starts if that cluster is silent for ${silentPeersGraceMs / 1000} s`;
+  return { action: 'wait', reason };
+}
+
+/** The log of the only voter may be a copy from before other voters joined. */
+function decideAlone(facts: StartFacts): StartDecision {
+  const { own, brokers, waitedMs } = facts;
+  if (facts.wasRecovered) return goOn;
+  const peers = facts.peers.filter(({ listed }) => listed !== 'no');
+  const later = peers.find(({ provesOlderCopy }) => provesOlderCopy)?.answer;
+  if (typeof later === 'object') {
+    const reason = `the data directory is an older copy: broker ${later.id} has later metadata, so this broker waits for a controller. If none can be elected, see "quorum recover --help"`;
+    return { action: 'wait', reason };
+  }
+  const silent = peers.filter((peer) => peer.answer === undefined || isUnrelated(own, peer));
+  const retired = Math.min(facts.retired, silent.filter(({ listed }) => listed === 'former').length);
+  const [missing, others] = [silent.length - retired, peers.length - retired];
+  const isPeer = (broker: Address) => silent.some(({ address, listed }) => listed === 'former' || isSameAddress(address, broker));
+  // A second broker never gets a vote.
+  const hasTwoBrokers = others === 1 && brokers.length <= 1 && brokers.every(isPeer);
+  const isLimited = hasTwoBrokers || 2 * missing <= others;
+  if (missing === 0) return goOn;
+  if (isLimited && waitedMs >= silentPeersGraceMs) return { ...goOn, isUnconfirmed: hasTwoBrokers };
+  const wait = `waits ${isLimited ? `up to ${silentPeersGraceMs / 1000} s ` : ''}for ${silent.map(({ address }) => formatAddress(address)).join(', ')}`;
+  const reason = `this broker is the only voter, and ${wait} to confirm that its data directory is no older copy. If a broker is gone for good, remove it from --peers`;
+  return { action: 'wait', reason };
+}
+
+/** All brokers may start from copies of different ages. Then a majority of older ones must not outvote the latest. */
+function decideColdStart({ own, peers, waitedMs }: StartFacts): StartDecision {
+  if (waitedMs >= silentPeersGraceMs || peers.some(({ answer }) => answer === 'unknown')) return goOn;
+  const answers = peers.flatMap(({ answer }) => (typeof answer === 'object' ? [answer] : []));
+  const voters = answers.filter(({ id, clusterId, voters }) => clusterId === own.clusterId && voters.some((voter) => voter.id === id));
+  const later = voters.find((voter) => compareLogPositions(voter, own) > 0);
+  const waitFor = (what: string): StartDecision => ({
+    action: 'wait',
+    reason: `the cluster has no controller: a majority of its voters must be up, and waits up to ${silentPeersGraceMs / 1000} s for ${what}`,
+  });
+  if (later !== undefined) return waitFor(`broker ${later.id}, which has later metadata`);
+  // That voter has kept running, or has done the waiting. So a failover never waits.
+  if (voters.some(({ isHeld }) => !isHeld)) return goOn;
+  const lacksVoter = own.voters.some(({ id }) => id !== own.id && !answers.some((answer) => answer.id === id));
+  const lacksPeer = waitedMs < silentObserversGraceMs && peers.some(({ answer, listed }) => answer === undefined && listed !== 'no');
+  return lacksVoter || lacksPeer ? waitFor('the others') : goOn;
+}
+
+/** Finds out that all addresses in `--peers` belong to another cluster. */
+function findOtherCluster({ own, peers }: StartFacts): StartDecision | undefined {
+  const listed = peers.filter(({ listed }) => listed !== 'no');
+  // DNS may be at fault instead of `--peers`, if the metadata log has a voter with this name.
+  const mayBeStale = ({ address }: Peer) => isDnsName(address.host) && own.voters.some((voter) => isSameAddress(voter, address));
+  if (listed.length === 0 || !listed.every((peer) => isUnrelated(own, peer) && !mayBeStale(peer))) return undefined;
+  return { action: 'leave', address: listed[0]!.address, other: listed[0]!.answer as Standing };
+}
+
+/** Whether an address has another cluster. Founders do not count, because they give way to this broker or claim it. */
+function isUnrelated(own: StartFacts['own'], { answer }: Peer): boolean {
+  return typeof answer === 'object' && answer.clusterId !== null && answer.clusterId !== own.clusterId && !answer.isFounding;
+}
+
 /**
- * Whether the only voter may lead, if none of the peers that have responded knows a later voter set.
- * @param silent the number of peers that have not responded, or belong to an unrelated cluster
- * @param retired how many of the silent peers may be brokers that the cluster has retired
- * @param waitedMs the time since the last peer has first responded
+ * Says why a broker will find no controller without an operator, and what to do. Undefined if nothing shows that.
+ * @param others the brokers that respond
+ * @param lacks whether the log of this broker lacks records up to this end
  */
-export function mayLeadAlone({ peers, silent, retired, waitedMs }: Record<'peers' | 'silent' | 'retired' | 'waitedMs', number>): boolean {
-  const missing = silent - retired;
-  return missing <= 0 || (2 * missing < peers - retired + 1 && waitedMs >= silentPeersGraceMs);
+export function explainConflict(
+  own: StartFacts['own'],
+  others: readonly Standing[],
+  lacks: (end: Standing['committed']) => boolean,
+): string | undefined {
+  const rejoin = 'move the data directory away, and start with a new one';
+  if (own.clusterId !== null && [own, ...others].every(({ logEndOffset }) => logEndOffset === 0n))
+    return 'the cluster has no controller, and no broker that responds has its metadata. Start the other brokers. If all disks were lost, stop all brokers, and give each a new data directory';
+  const voters = others.filter(({ id }) => own.voters.some((voter) => voter.id === id));
+  const foreign = [...new Set(voters.filter(({ clusterId }) => clusterId !== null && clusterId !== own.clusterId).map(({ id }) => id))];
+  if (foreign.length > 0 && 2 * foreign.length >= own.voters.length)
+    return `the cluster has no controller: another cluster runs in place of its voters (${foreign.join(', ')}). Check --peers and DNS. To join that cluster, ${rejoin}`;
+  // In one history, a log has all that was committed before its last epoch.
+  const fork = voters.find(
+    ({ clusterId, lastEpoch, committed }) => clusterId === own.clusterId && lastEpoch < own.lastEpoch && lacks(committed),
+  );
+  return (
+    fork &&
+    `this broker has no controller: voter ${fork.id} runs from an older copy, so the cluster has two histories. To join that voter, ${rejoin}. To keep the history of this broker, see "Restored voters" in docs/operating/lost-disks.md`
+  );
 }

@@ -16,6 +16,7 @@ import { ReadinessLogger } from './readiness-logger.ts';
 import { StallDetector } from './stall-detector.ts';
 
 const shutdownTimeoutMs = 3000;
+const drainTimeoutMs = 1000;
 const catchUpPollMs = 20;
 
 export interface MembershipOptions extends Pick<BrokerOptions, 'platform' | 'config' | 'onFatal'> {
@@ -220,6 +221,7 @@ export class Membership {
     this.#readinessLogger?.stop();
     this.#stallDetector.stop();
     this.identityCheck.stop();
+    await this.#options.replicaManager.drain(drainTimeoutMs);
     if (this.#options.parts.raft.leader.leaderId !== -1) await this.lifecycle.requestControlledShutdown(shutdownTimeoutMs);
     this.lifecycle.stop();
   }

@@ -34,7 +34,7 @@ export async function quorumRecover({ data, execute = false, json = false }: Quo
 function formatRecoveryResult({ endOffset, lastEpoch, nodeId, voters }: SurvivingLog, isRecovered: boolean): string {
   const survivingLog = `Broker ${nodeId}: the metadata log ends in epoch ${lastEpoch} at offset ${endOffset}; voters: ${voters.join(', ')}.\n`;
   if (isRecovered)
-    return `${survivingLog}Broker ${nodeId} is now the only voter. Start it first, then the other brokers. They become voters again once they have caught up.\n`;
+    return `${survivingLog}Broker ${nodeId} is now the only voter. Start it first, then the other brokers, with its address in their --peers. They become voters again once they have caught up.\n`;
   return `${survivingLog}
 WARNING: recovery can lose data. Use it only if a majority of the voters is lost for good.
 - Topics, settings and other metadata that only the lost voters had are gone.

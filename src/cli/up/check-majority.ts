@@ -31,7 +31,7 @@ export async function checkMajority({ brokers, dataDirectory }: Pick<ClusterPlan
       '--count',
       brokers.length,
       `${needed}, whose data is in ${dataDirectory}`,
-      `Use --count=${Math.max(...voters)}, or another --data for a new cluster`,
+      `Use --count=${Math.max(...ids)}, or another --data for a new cluster`,
     );
   const lost = voters.filter((id) => !ids.includes(id));
   throw new CliError(

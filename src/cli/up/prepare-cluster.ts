@@ -49,6 +49,7 @@ export async function prepareCluster(flags: UpFlags, platform: Platform): Promis
     const unfinished = used.map((directory) => explainUnfinishedRestore(platform.disk, directory)).find(Boolean);
     if (unfinished !== undefined) throw new CliError(unfinished, exitCodes.usage);
     await checkMajority(plan, platform.disk);
+    if (hasMore()) await (await import('./check-replicas.ts')).checkReplicas(plan, platform);
   }
   if (security.secure && flags.memory) throw memoryError('--secure');
   const brokerDirectories = plan.brokers.flatMap(({ directory }) => directory ?? []);

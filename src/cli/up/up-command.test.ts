@@ -6,11 +6,11 @@ import type { ClusterPlan } from './up-options.ts';
 
 test('`up` waits for its only broker if the broker looks retired until it has replayed the cancellation', async () => {
   const plan = { id: 1, hasData: true };
-  const broker = { plan, isRetired: true, hasJoined: false, problem: 'retired' as string | undefined, start() {} };
+  const broker = { plan, isRetired: true, hasStarted: false, problem: 'retired' as string | undefined, start() {} };
 
   const starting = startBrokers({} as ClusterPlan, [broker as unknown as SupervisedBroker], nodePlatform().clock, () => false);
   await new Promise(setImmediate);
-  Object.assign(broker, { isRetired: false, hasJoined: true, problem: undefined });
+  Object.assign(broker, { isRetired: false, hasStarted: true, problem: undefined });
 
   expect((await starting)?.brokers).toEqual([plan]);
 });

@@ -70,8 +70,8 @@ export async function startBrokers(
   for (const group of groups) {
     if (isStopping()) return undefined;
     for (const broker of group) broker.start();
-    // An init file may need the next group, for the replicas of a new topic.
-    if (!(await untilAll(group, ({ hasJoined }) => hasJoined))) return undefined;
+    // Do not wait until they are ready. A voter first wants to hear from its new peers, and an init file may need them for replicas.
+    if (!(await untilAll(group, ({ hasStarted }) => hasStarted))) return undefined;
   }
   if (!(await untilAll(brokers, ({ problem }) => problem === undefined))) return undefined;
   // The first broker creates the admin user, and then removes this file.

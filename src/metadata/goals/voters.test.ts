@@ -10,7 +10,7 @@ function layoutOf(text: string, changes: Partial<QuorumLayout> = {}): QuorumLayo
     const [isLeaving, isPinned] = [rest!.includes('leaving'), rest!.includes('pinned')];
     return { id: Number(id), rack: rack || null, isVoter: star === '*', state, isLeaving, isPinned };
   });
-  return { members: members.toSorted((a, b) => a.id - b.id), leaderId: members[0]!.id, target: 3, isShrinking: false, ...changes };
+  return { members: members.toSorted((a, b) => a.id - b.id), leaderId: members[0]!.id, target: 3, expectsThird: true, ...changes };
 }
 
 /** Applies changes until none is due. Returns each change with the layout after it. */
@@ -42,9 +42,9 @@ test.each([
   { members: '1* 2*lost 3* 4', expected: ['remove 2', 'add 4'], because: 'a spare broker takes over' },
   { members: '1* 2*lost 3*', expected: [], because: 'no spare broker exists' },
   { members: '1a* 2a* 3b* 4b 5c', expected: ['add 5', 'remove 2'], because: 'rack c has no voter' },
-  { members: '2* 1* 3*leaving', isShrinking: true, expected: ['remove 3', 'remove 2'], because: 'the lowest id stays' },
-  { members: '3*leaving 1*down 2*', isShrinking: true, expected: ['remove 1', 'remove 3'], because: 'a running voter stays' },
-  { members: '1*leaving', isShrinking: true, expected: [], because: 'no node can take over' },
+  { members: '2* 1* 3*leaving', expectsThird: false, expected: ['remove 3', 'remove 2'], because: 'the lowest id stays' },
+  { members: '3*leaving 1*down 2*', expectsThird: false, expected: ['remove 1', 'remove 3'], because: 'a running voter stays' },
+  { members: '1*leaving', expectsThird: false, expected: [], because: 'no node can take over' },
   { members: '1*pinned 2*pinned,lost 3*pinned 4', expected: [], because: 'nodes that are only controllers keep their votes' },
   { members: '1* 2 3', target: 0, expected: [], because: 'the operator manages the voters' },
   { members: '1*leaving 2', target: 0, expected: ['add 2', 'remove 1'], because: 'even a manual quorum needs a voter' },
@@ -65,12 +65,12 @@ test('the voters settle, and a majority is up after every change (O3)', () => {
   };
   const layouts = fc.tuple(fc.array(member, { minLength: 1, maxLength: 8 }), fc.constantFrom(0, 1, 3, 5), fc.boolean());
   fc.assert(
-    fc.property(layouts, ([drawn, target, isShrinking]) => {
+    fc.property(layouts, ([drawn, target, expectsThird]) => {
       const members = drawn
         .map((each, index) => ({ ...each, id: index + 1, isPinned: false }))
         .filter(({ isVoter, state, isLeaving }) => isVoter || (state === 'up' && !isLeaving));
       const leaderId = members.findLast(({ isVoter, state }) => isVoter && state === 'up')?.id ?? -1;
-      const start = { members, leaderId, target, isShrinking };
+      const start = { members, leaderId, target, expectsThird };
       fc.pre(hasMajority(start));
 
       const steps = converge(start);

@@ -20,8 +20,8 @@ export interface QuorumLayout {
   readonly leaderId: number;
   /** controller.quorum.target.voters; 0 changes the voters only for a retirement. */
   readonly target: number;
-  /** True if a retirement is about to leave fewer than three brokers. */
-  readonly isShrinking: boolean;
+  /** True if a third node belongs to the cluster, although it cannot vote at the moment. */
+  readonly expectsThird: boolean;
 }
 
 export type VoterChange = { readonly type: 'add' | 'remove'; readonly id: number };
@@ -29,16 +29,16 @@ export type VoterChange = { readonly type: 'add' | 'remove'; readonly id: number
 /**
  * Chooses the voters. It prefers brokers that are not lost, then racks without a voter, then the current voters.
  *
- * Two voters survive no failure, while one survives that of the other broker. So a cluster of two brokers gets no second voter, and a
- * retirement that leaves two brokers leaves one voter.
+ * Two voters survive no failure, while one survives that of the other broker. So the number is odd, whether the cluster was founded,
+ * has grown or has shrunk. Two voters stay only while they wait for a third.
  * @returns ids in ascending order; empty if no node can take over
  */
-export function chooseVoters({ members, leaderId, target, isShrinking }: QuorumLayout): number[] {
+export function chooseVoters({ members, leaderId, target, expectsThird }: QuorumLayout): number[] {
   const pool = members.filter(({ isLeaving }) => !isLeaving);
   const staying = pool.filter(({ isVoter }) => isVoter);
   const chosen = staying.filter(({ isPinned }) => isPinned || target === 0);
   const oddCount = Math.min(target, pool.length - 1 + (pool.length % 2));
-  const keeps = isShrinking ? 0 : Math.min(staying.length, target, 2);
+  const keeps = expectsThird ? Math.min(staying.length, target, 2) : 0;
   const count = Math.min(Math.max(oddCount, keeps, 1), pool.length);
   while (chosen.length < count) {
     const rank = ({ id, rack, state, isVoter }: QuorumMember) => [

@@ -1,4 +1,4 @@
-import { array, bool, defineApi, errorCode, int32, int64, type ResponseOf, string, struct, uuid } from '../schema/index.ts';
+import { array, bool, bytes, defineApi, errorCode, int32, int64, type ResponseOf, string, struct, uuid } from '../schema/index.ts';
 
 const node = () => ({ id: int32({ default: -1 }), host: string('identifier'), port: int32() });
 
@@ -14,12 +14,16 @@ const standing = () =>
     voters: array(node()),
     /** Whether it has founded the cluster without all brokers in its `--peers`, and still waits for one. */
     isFounding: bool(),
-    /** Whether any of its partitions has had a record. */
+    /** Whether any of its partitions has had a record. For a broker that is its own only voter, an empty topic counts too. */
     hasRecords: bool(),
     /** The epoch of the last record in its metadata log. */
     lastEpoch: int32(),
     /** The end of the metadata that it knows to be committed. */
     committed: struct({ epoch: int32(), endOffset: int64() }),
+    /** The end of its metadata log. */
+    logEndOffset: int64({ tag: 0 }),
+    /** Whether it is a voter that has just started, and starts no election yet. */
+    isHeld: bool({ tag: 1 }),
   });
 
 /** CompareClusters: two brokers tell each other which cluster they belong to. Only brokers may send it, also those of another cluster. */
@@ -34,7 +38,12 @@ export const compareClusters = defineApi({
     /** The member of the sender's cluster that should be at this address. The id is -1 if the sender only asks. */
     claimed: struct(node()),
   },
-  response: { errorCode: errorCode(), responder: standing() },
+  response: {
+    errorCode: errorCode(),
+    responder: standing(),
+    /** For a held sender: the batches that an observer has after the end of the sender's metadata log. */
+    laterMetadata: bytes({ tag: 0 }),
+  },
 });
 
 export type Standing = ResponseOf<typeof compareClusters>['responder'];

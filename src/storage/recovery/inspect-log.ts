@@ -361,7 +361,7 @@ class Inspection {
 
   /** Continues a segment after invalid bytes that are no torn write. @returns false if their offsets or leader epochs are unknown */
   #skipDamage(index: number, file: DiskFile, fault: string): boolean {
-    const { isStrict, ending, recoveryPoint } = this.#evidence;
+    const { isStrict, recoveryPoint } = this.#evidence;
     if (isStrict) return false;
     const segment = this.#segments[index]!;
     const next = this.#segments[index + 1]?.baseOffset;
@@ -377,10 +377,6 @@ class Inspection {
     }
     const epochs = range && this.#findEpochsOf(range, index);
     if (range === undefined || epochs === undefined || !segment.canIndex(range.endOffset - 1n)) return false;
-    // Without a recovery point, zeros may be a lost write that was never acknowledged.
-    const mayBeUnflushed = ending !== 'clean' && recoveryPoint === undefined;
-    if (mayBeUnflushed && hasZeroedSectors(file.readNow(range.from, Math.min(range.to - range.from, maxTornBytes)), range.from))
-      return false;
     for (const { epoch, startOffset } of epochs) this.#epochs.assign(epoch, startOffset);
     segment.addDamage({ ...range, undecidedFrom: this.#producers.skip(range) }, this.#epochs.latestEpoch ?? -1);
     this.#add('damagedRange', file.path, `${range.fault}, so ${describeOffsets(range)} cannot be read`);

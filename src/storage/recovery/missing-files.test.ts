@@ -176,7 +176,8 @@ test('without recovery points, zeros before valid batches are not taken for an i
 
   for (const file of checkpointFiles) world.disk.remove(file);
 
-  expect((await openDirectory(world)).failedPartitions()).toHaveLength(1);
+  const [log] = (await openDirectory(world)).damagedLogs.all;
+  expect(log!.segments.damagedRanges).toMatchObject([{ startOffset: 0n, endOffset: 1n }]);
   expect(world.disk.readFile(segmentPath(0n))).toEqual(bytes);
 });
 
