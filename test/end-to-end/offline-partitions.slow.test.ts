@@ -128,7 +128,7 @@ describe('topic recover', { timeout: 120_000 }, () => {
     const { output, execute } = await dryRun('topic recover');
     expect(output).toContain('damaged-0 has no leader: broker 1 had all committed records, but has a corrupt log.');
     expect(output).toContain('single-0 is damaged on its leader, broker 1');
-    expect(output.match(/Lost: [^.(]*/g)).toEqual(['Lost: offsets 30 to 59 ', 'Lost: offsets 10 to 19 ']);
+    expect(output.match(/Lost: [^.(]*/g)).toEqual(['Lost: offsets 30 to 59 ', 'Lost: offsets 10 to 19 ', 'Lost: offsets 60 to 89 ']);
     expect(output).toMatch(/2 +intact +0 +40 .* 40 to 99\n/);
     expect(await command(execute)).toMatchObject({ code: 0 });
 

@@ -346,7 +346,7 @@ export class LogDirectory {
    * be used, but another replica may have the missing records.
    */
   findMissingOffsets(log: PartitionLog): string | undefined {
-    return this.#missingOffsets.get(log);
+    return this.#missingOffsets.get(log) ?? log.segments.list.find(({ damage }) => damage.missing)?.damage.missing?.fault;
   }
 
   /**
@@ -727,7 +727,7 @@ export class LogDirectory {
       recovered.logStartOffset > 0n &&
       (recovered.findings.some(({ kind }) => kind === 'unknownLogStart') || this.#lastRun.wasLostEarlier(partition));
     const log = new PartitionLog(options, recovered && { ...recovered, cleanedOffset, purgedTombstonesBefore, mayLackStart });
-    const missing = recovered?.findings.find(({ kind }) => kind === 'missingOffsets');
+    const missing = recovered?.findings.find(({ kind, isDamagedRange }) => kind === 'missingOffsets' && !isDamagedRange);
     if (missing) this.#missingOffsets.set(log, missing.detail);
     return log;
   }

@@ -107,7 +107,8 @@ export function summarizeLog(log: PartitionLog): LogSummary {
       endOffset: epochEntries[index + 1]?.startOffset ?? logEndOffset,
     })),
     damagedRanges: log.segments.list.flatMap(({ baseOffset }, index, segments) => {
-      const startOffset = maxOffset(segments[index - 1]?.endOffset ?? baseOffset, logStartOffset);
+      const previous = segments[index - 1];
+      const startOffset = maxOffset(previous?.damage.missing?.startOffset ?? previous?.endOffset ?? baseOffset, logStartOffset);
       return startOffset < baseOffset ? { startOffset, endOffset: baseOffset } : [];
     }),
     formerEndOffset: logEndOffset,

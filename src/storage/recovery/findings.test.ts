@@ -197,7 +197,8 @@ const cases: Record<FindingKind, Case> = {
   missingOffsets: {
     after: 'kill',
     change: (s) => s.remove(/02\.log/),
-    offsets: [0, 1, 4, 5],
+    offsets: undefined,
+    readError: 'offsets 2 to 3 are damaged',
     also: (directory) => expect(directory.findMissingOffsets(directory.partition('orders', 0)!)).toContain('offsets 2 to 3 are missing'),
   },
   unknownLogStart: {

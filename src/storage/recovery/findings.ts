@@ -252,6 +252,8 @@ export interface Finding {
   readonly tail?: ByteRange;
   /** A partition directory to which the action applies. */
   readonly directory?: string;
+  /** Whether missing offsets have become a damaged range, so that a repair can end the finding. */
+  readonly isDamagedRange?: boolean;
   /** A log file that gets another name, after the action. */
   readonly rename?: { readonly from: string; readonly to: string };
 }

@@ -94,6 +94,7 @@ class Inspection {
   readonly #gaps: { from: bigint; to: bigint; previous: Segment; segment?: Segment }[] = [];
   /** The offsets of the snapshots that do not match their CRC. */
   readonly #corruptSnapshots = new Set<bigint>();
+  readonly #firstProvisionalOffset: bigint | undefined;
   /** Whether the batches show that the log was compacted. */
   #isSparse = false;
   #newSnapshot: Buffer | undefined;
@@ -112,6 +113,7 @@ class Inspection {
       if (segment.loadIndexes(nameSet)) this.#indexed.set(segment, segment.endOffset);
       return segment;
     });
+    this.#firstProvisionalOffset = this.#segments.find((segment) => segment.hasProvisionalIndexes)?.baseOffset;
   }
 
   run(): InspectedLog {
@@ -140,8 +142,9 @@ class Inspection {
     this.#epochs.truncateFromEnd(logEndOffset);
     this.#epochs.truncateFromStart(logStartOffset);
     const snapshots = this.#findUsableHints();
-    const newSnapshot = segments.length < 2 || snapshots.includes(segments.at(-1)!.baseOffset) ? undefined : this.#newSnapshot;
-    const hasGaps = this.#isSparse || this.#gaps.length > 0;
+    const isDamaged = segments.some(({ damage }) => damage.hasUnreplayed);
+    const newSnapshot = segments.length < 2 || isDamaged || snapshots.includes(segments.at(-1)!.baseOffset) ? undefined : this.#newSnapshot;
+    const hasGaps = this.#isSparse || this.#gaps.some(({ previous }) => !previous.damage.missing);
     const failure = this.#failure;
     const findings = failure ? [failure] : this.#findings;
     return {
@@ -207,7 +210,7 @@ class Inspection {
     const startOf = (index: number) => segments[index]?.baseOffset ?? (last && this.#indexed.get(last)) ?? logStartOffset;
     const isFlushed = (index: number) => ending === 'clean' || (index < segments.length - 1 && startOf(index + 1) <= recoveryPoint);
     const unindexed = segments.find((segment, index) => segment.size > 0 && isFlushed(index) && !this.#indexed.has(segment));
-    if (unindexed) {
+    if (unindexed && !unindexed.hasProvisionalIndexes) {
       const kind = names.includes(segmentFileName(unindexed.baseOffset, '.checksum')) ? 'staleIndexes' : 'uncheckedIndexes';
       this.#add(kind, unindexed.location, `rebuilding the indexes from ${unindexed.location} on`);
     }
@@ -233,6 +236,7 @@ class Inspection {
     for (let index = from; index < segments.length; index++) {
       const segment = segments[index]!;
       if (end < segment.baseOffset && !this.#continuesAfterGap(index, end)) break;
+      end = segments[index - 1]?.damage.missing?.endOffset ?? end;
       const { size } = segment;
       const next = segments[index + 1]?.baseOffset;
       this.#newSnapshot = next === undefined ? encodeProducerSnapshot(this.#producers.snapshot()) : undefined;
@@ -317,8 +321,26 @@ class Inspection {
       this.#removeFrom(index, this.#kindOfLostWrite(later), detail);
       return false;
     }
-    if (!isTooLarge) this.#gaps.push({ from, to: segment.baseOffset, previous: this.#segments[index - 1]!, segment });
+    if (isTooLarge) return true;
+    const previous = this.#segments[index - 1]!;
+    const { baseOffset: to } = segment;
+    this.#gaps.push({ from, to, previous, segment });
+    if (!this.#mayEndWithGap(previous) && previous.canIndex(to - 1n)) {
+      const bytes = { from: previous.size, to: previous.size, originalBytes: undefined, head: undefined };
+      const range = { ...bytes, startOffset: from, endOffset: to, fault: detail };
+      this.#addDamage(previous, range, this.#findEpochsOf(range, index - 1) ?? []);
+    }
     return true;
+  }
+
+  /** The log cleaner of Apache Kafka leaves gaps after segments. That of this program does not. */
+  #mayEndWithGap(segment: Segment): boolean {
+    return this.#wasCompacted && !segment.hasProvisionalIndexes && !(segment.size > 0 && this.#indexed.has(segment));
+  }
+
+  #addDamage(segment: Segment, range: DamagedRange, epochs: readonly EpochEntry[]): void {
+    for (const { epoch, startOffset } of epochs) this.#epochs.assign(epoch, startOffset);
+    segment.addDamage({ ...range, undecidedFrom: this.#producers.skip(range) }, this.#epochs.latestEpoch ?? -1);
   }
 
   /** Classifies the bytes after the last valid batch of a segment. */
@@ -377,8 +399,7 @@ class Inspection {
     }
     const epochs = range && this.#findEpochsOf(range, index);
     if (range === undefined || epochs === undefined || !segment.canIndex(range.endOffset - 1n)) return false;
-    for (const { epoch, startOffset } of epochs) this.#epochs.assign(epoch, startOffset);
-    segment.addDamage({ ...range, undecidedFrom: this.#producers.skip(range) }, this.#epochs.latestEpoch ?? -1);
+    this.#addDamage(segment, range, epochs);
     this.#add('damagedRange', file.path, `${range.fault}, so ${describeOffsets(range)} cannot be read`);
     return true;
   }
@@ -464,10 +485,10 @@ class Inspection {
     for (const { from, to, previous, segment } of this.#gaps) {
       const path = (segment ?? previous).location;
       const detail = `offsets ${from} to ${to - 1n} are missing before ${segment ? path : `the last batch of ${path}`}`;
-      // The log cleaner of this program leaves no gap after a segment.
-      if (!this.#wasCompacted || (segment && previous.size > 0 && this.#indexed.has(previous))) {
-        this.#add('missingOffsets', path, detail);
+      if (!(segment ? this.#mayEndWithGap(previous) : this.#wasCompacted)) {
+        this.#add('missingOffsets', path, detail, { isDamagedRange: segment !== undefined && previous.damage.missing !== undefined });
       } else if (segment) {
+        previous.damage.remove((range) => range === previous.damage.missing);
         // Without the gap between the files, a crash can never make it look like a lost write. Only its name holds the offset of an empty last segment.
         const canRename = (segment.size > 0 || segment !== this.#segments.at(-1)) && segment.endOffset - from <= maxRelativeOffset;
         const rename = { from: path, to: `${directory}/${segmentFileName(from, '.log')}` };
@@ -495,6 +516,9 @@ class Inspection {
   #confirmsSnapshot(offset: bigint): boolean {
     const { disk, directory, topicId } = this.#evidence;
     if (this.#segments.length === 0 || this.#corruptSnapshots.has(offset)) return false;
+    // The snapshot may lack damaged batches that an operator has restored since. Only that of the first segment cannot be rebuilt.
+    const provisional = this.#firstProvisionalOffset;
+    if (provisional !== undefined && offset >= provisional && offset > this.#segments[0]!.baseOffset) return false;
     return confirmsSnapshot(
       this.#segments,
       offset,
@@ -525,7 +549,7 @@ class Inspection {
     this.#add(kind, tail?.path ?? files[0]!, detail, { files: files.reverse(), ...(tail && { tail }) });
   }
 
-  #add(kind: FindingKind, path: string, detail: string, rest: Pick<Finding, 'files' | 'tail'> = {}): void {
+  #add(kind: FindingKind, path: string, detail: string, rest: Pick<Finding, 'files' | 'tail' | 'isDamagedRange'> = {}): void {
     const isFatal = this.#evidence.isStrict && findingRows[kind].mayLoseRecords;
     this.#findings.push({ kind: isFatal ? 'incompleteMetadataLog' : kind, path, detail, ...rest });
   }

@@ -96,7 +96,8 @@ describe.each(['kill', 'shutdown'] as const)('after a %s', (end) => {
       const directory = await openDirectory(world);
       const log = directory.partition('orders', 0)!;
       expect(directory.findMissingOffsets(log), String(files)).toContain('offsets 1 to 1 are missing');
-      expect(await contentOf(log)).toEqual(['0:record 0', '2:record 2', '3:record 3']);
+      await expect(contentOf(log)).rejects.toThrow('offsets 1 to 1 are damaged');
+      for (const offset of [0n, 2n, 3n]) expect(await readBatches(log, offset, 1, 4n)).toEqual(batchAt(offset));
     }
   });
 

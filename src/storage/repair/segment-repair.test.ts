@@ -35,7 +35,7 @@ class Bench {
     const { directory, log } = await createLog(this.world, config);
     this.directory = directory;
     for (const [index, batch] of batches.entries()) {
-      if (index === 6) log.roll();
+      if (index % 6 === 0) log.roll();
       const { firstOffset } = log.append(batch, { leaderEpoch: index < 3 ? 1 : 2, origin: 'coordinator' });
       this.originals.push(...batchesIn(Buffer.from(await readBatches(log, firstOffset, 1, log.logEndOffset))));
     }
@@ -48,7 +48,7 @@ class Bench {
 
   /** Changes the bytes from the start of a batch on. */
   async damage(index: number, change: (bytes: Buffer) => unknown = (bytes) => (bytes[69]! ^= 1)): Promise<void> {
-    const first = index < 6 ? 0 : 6;
+    const first = index - (index % 6);
     const path = `/data/orders-0/${segmentFileName(this.originals[first]!.baseOffset, '.log')}`;
     const bytes = Buffer.from(this.world.disk.readFile(path));
     change(bytes.subarray(this.originals.slice(first, index).reduce((sum, { sizeInBytes }) => sum + sizeInBytes, 0)));
@@ -58,13 +58,14 @@ class Bench {
     file.close();
   }
 
-  async restart(ending: Ending | 'no stop'): Promise<void> {
+  async restart(ending: Ending | 'no stop', whileStopped?: () => unknown): Promise<void> {
     const { world } = this;
     if (ending === 'no stop') return;
     if (ending === 'a kill') world.disk = world.disk.restart();
     else await this.directory.close();
     if (ending === 'the loss of its indexes')
       for (const name of world.disk.list('/data/orders-0')) if (name.endsWith('.checksum')) world.disk.remove(`/data/orders-0/${name}`);
+    await whileStopped?.();
     this.directory = await openDirectory(world, { config });
   }
 
@@ -205,6 +206,54 @@ describe.each(['no stop', ...endings] as const)('a log with damage after %s (S14
     await bench.restart(ending);
 
     expect([bench.log.logEndOffset, bench.log.segments.damagedRanges.length]).toEqual([end, ranges]);
+  });
+});
+
+describe.each(endings)('a log that loses a segment in the middle during %s (S14, S15)', (ending) => {
+  const path = `/data/orders-0/${segmentFileName(6n, '.log')}`;
+  const others = (count: number) => Array.from({ length: count }, () => batchOf(['other']));
+  const lost = () => [data(5n, 'aborted'), ...others(4), marker(4n, 'ABORT')];
+  const later = () => [data(4n, 'next'), marker(4n, 'COMMIT'), marker(5n, 'ABORT'), ...others(4)];
+  const create = () => new Bench().write([...others(5), data(4n, 'aborted'), ...lost(), ...later()]);
+
+  test.each([
+    { file: 'removed', end: 'repair', isCompacted: false },
+    { file: 'removed', end: 'giveUp', isCompacted: ending !== 'the loss of its indexes' },
+    { file: 'emptied', end: 'repair', isCompacted: false },
+    { file: 'emptied', end: 'giveUp', isCompacted: false },
+  ] as const)('fails the reads of the $file file until its $end', async ({ file, end, isCompacted }) => {
+    const bench = await create();
+    const { world } = bench;
+    const committed = await bench.readCommitted();
+    if (isCompacted) await bench.log.compaction.allowOffsetGaps();
+    await bench.restart(ending, () => (file === 'removed' ? world.disk.remove(path) : world.disk.replace(path, Buffer.alloc(0))));
+    await bench.restart(ending);
+    expect(await bench.findUnreadable()).toEqual([6, 7, 8, 9, 10, 11]);
+    expect(await bench.readCommitted()).toEqual(committed.slice(0, 5));
+
+    await bench[end]();
+
+    for (const next of ['no stop', ...endings] as const) {
+      await bench.restart(next);
+      expect(await bench.readCommitted(), next).toEqual(end === 'repair' ? committed : committed.toSpliced(5, 4));
+      expect(bench.directory.findMissingOffsets(bench.log)).toBeUndefined();
+    }
+  });
+
+  test.each(['removed', 'overwritten'])('hides aborted records after all files of the %s segment are restored', async (file) => {
+    const bench = await create();
+    const { world } = bench;
+    const committed = await bench.readCommitted();
+    const paths = bench.log.segments.list[1]!.allPaths();
+    const backup = paths.map((each) => Buffer.from(world.disk.readFile(each)));
+    await bench.restart(ending, () => (file === 'removed' ? world.disk.remove(path) : bench.damage(6, (bytes) => bytes.fill('x'))));
+
+    await bench.restart('a clean stop', () => Promise.all(paths.map((each, index) => world.disk.replace(each, backup[index]!))));
+
+    for (const next of ['no stop', ...endings] as const) {
+      await bench.restart(next);
+      expect(await bench.readCommitted(), next).toEqual(committed);
+    }
   });
 });
 

@@ -24,6 +24,9 @@ import { SegmentView, StaleViewError } from '../segment/segment-view.ts';
 import { findUncovered, type Patch } from './copies.ts';
 import { buildFiller, type LostMarker, splitByEpoch } from './filler.ts';
 
+/** An index entry has 31 bits for a file position. The records of several missing segments can exceed that. */
+const maxSegmentBytes = 0x7fffffff;
+
 /**
  * Replaces damaged ranges of one segment. It writes a copy of the segment, and swaps it in as the log cleaner does. So a crash leaves the
  * damaged or the repaired segment. The methods throw StaleViewError if the log has changed, and KafkaError.
@@ -61,13 +64,16 @@ export class SegmentRepair {
   async replace(patches: readonly Patch[]): Promise<void> {
     const [host, log, segment, view] = [this.#host, this.#log, this.#segment, this.#view];
     view.assertCurrent();
+    const size = patches.flatMap(({ batches }) => batches).reduce((sum, { sizeInBytes }) => sum + sizeInBytes, segment.size);
+    if (size - segment.damage.all.reduce((sum, { from, to }) => sum + to - from, 0) > maxSegmentBytes)
+      throw new KafkaError('KAFKA_STORAGE_ERROR', `the missing records do not fit into ${segment.location}. Restore the partition`);
     if (segment === log.segments.active) log.roll();
     await view.wait(() => log.syncFiles());
     // Above the recovery point, the next start could take the remaining damage for a torn write.
     await view.wait(() => host.checkpoints.recoveryPoints.save());
     await view.wait(() => this.#prepareCompaction(patches));
     // A copy that fills the disk would stop the producers at each attempt.
-    if ((host.monitor.status.freeBytes ?? segment.size) < segment.size) throw new NoSpaceError(log.directory);
+    if ((host.monitor.status.freeBytes ?? size) < size) throw new NoSpaceError(log.directory);
     const copy = host.health.runNow(log.directory, () => new SegmentCopy(host, log.directory, log.config, segment));
     let synced: Promise<void> | undefined;
     try {
@@ -90,6 +96,8 @@ export class SegmentRepair {
       if (synced === undefined) host.health.runNow(log.directory, () => copy.discard());
     }
     await synced;
+    log.segments.confirmIndexes();
+    await log.syncFiles();
   }
 
   /** A patch can bring old values back. The cleaner must see them before it purges their tombstones. */

@@ -70,6 +70,7 @@ export class DamageScan {
       segment.verifiedParts.remove(range.from, range.to);
       if (segment.damage.add(range)) this.#options.found?.(range);
     }
+    if (segment.damage.missing) yield segment.damage.missing;
   }
 
   /** Adds the damage between two file positions to the segment. It may start earlier. */

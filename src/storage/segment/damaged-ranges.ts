@@ -15,7 +15,7 @@ export interface OffsetRange {
 
 /** Unusable bytes of a segment, and all offsets between the intact batches around them. */
 export interface DamagedRange extends OffsetRange {
-  /** File positions; `to` is exclusive. */
+  /** File positions; `to` is exclusive. Both are the size of the file if the offsets are missing before the next segment. */
   readonly from: number;
   readonly to: number;
   /** A sentence with the file and the first fault. */
@@ -60,6 +60,11 @@ export class DamagedRanges {
   /** Whether the indexes and later producer snapshots may be wrong. The next start must then read the segment again. */
   get hasUnreplayed(): boolean {
     return this.#all.some(({ undecidedFrom }) => undecidedFrom !== undefined);
+  }
+
+  /** The range without bytes between this segment and the next one. */
+  get missing(): DamagedRange | undefined {
+    return this.#all.find(({ from, to }) => from === to);
   }
 
   /** @returns false if another reader has already reported some of these bytes */

@@ -70,6 +70,8 @@ export class Segment implements ReadableSegment {
   lastEpoch = -1;
   /** Whether the indexes in memory have changed since the index files were written. */
   hasUnsavedIndexes = true;
+  /** Whether the `.checksum` file says that the indexes were built without damaged batches of this or an earlier segment. */
+  hasProvisionalIndexes = false;
   /** Parts of the log file that were verified, or written by this process, and not read from the disk again since then. */
   readonly verifiedParts = new VerifiedParts();
   /** Whether the next append must create a new segment, because a truncation or a failed write may have left bytes after the last batch. */
@@ -301,7 +303,7 @@ export class Segment implements ReadableSegment {
   }
 
   /** Writes the index files and returns them. The caller must fsync and close them. */
-  writeIndexes(): DiskFile[] {
+  writeIndexes({ followsUnreplayed = false } = {}): DiskFile[] {
     this.timeIndex.append(this.maxTimestamp, this.relative(this.maxTimestampOffset), true);
     const files: DiskFile[] = [];
     const write = (suffix: SegmentSuffix, bytes: Buffer) => {
@@ -312,13 +314,15 @@ export class Segment implements ReadableSegment {
     const index = this.offsetIndex.file.encode();
     const timeIndex = this.timeIndex.file.encode();
     const transactions = encodeAbortedTransactions(this.abortedTransactions);
-    const isComplete = !this.offsetIndex.file.hasLostEntries && !this.timeIndex.file.hasLostEntries && !this.damage.hasUnreplayed;
+    const isComplete = !this.offsetIndex.file.hasLostEntries && !this.timeIndex.file.hasLostEntries;
+    this.hasProvisionalIndexes = followsUnreplayed || this.damage.hasUnreplayed;
     try {
       write('.index', index);
       write('.timeindex', timeIndex);
       if (transactions.length > 0) write('.txnindex', transactions);
       else this.#disk.remove(this.path('.txnindex'));
-      if (this.size > 0 && isComplete) write('.checksum', this.#checksumOf([index, timeIndex, transactions]));
+      if (this.hasProvisionalIndexes) write('.checksum', this.#provisionalChecksum);
+      else if (this.size > 0 && isComplete) write('.checksum', this.#checksumOf([index, timeIndex, transactions]));
       else this.#disk.remove(this.path('.checksum'));
     } catch (error) {
       for (const file of files) file.close();
@@ -336,11 +340,13 @@ export class Segment implements ReadableSegment {
   loadIndexes(names: ReadonlySet<string>): boolean {
     const read = (suffix: SegmentSuffix) =>
       names.has(segmentFileName(this.baseOffset, suffix)) ? this.#disk.readFile(this.path(suffix)) : undefined;
+    const checksum = read('.checksum');
+    this.hasProvisionalIndexes = checksum?.equals(this.#provisionalChecksum) === true;
+    if (this.hasProvisionalIndexes) return false;
     if (this.size === 0) {
       this.hasUnsavedIndexes = !names.has(segmentFileName(this.baseOffset, '.index'));
       return true;
     }
-    const checksum = read('.checksum');
     if (!checksum) return false;
     const index = read('.index');
     const timeIndex = read('.timeindex');
@@ -412,6 +418,11 @@ export class Segment implements ReadableSegment {
     const bytes = Buffer.alloc(4 * values.length);
     for (const [index, value] of values.entries()) bytes.writeUInt32BE(value >>> 0, 4 * index);
     return bytes;
+  }
+
+  /** Confirms no index, but shows that this program has written the segment. */
+  get #provisionalChecksum(): Buffer {
+    return Buffer.from(`provisional ${this.size}\n`);
   }
 
   #setLastBatch(batch: RecordBatch): void {

@@ -470,11 +470,15 @@ export class Segments {
     this.#isDirectoryUnsynced = true;
     for (const { segment, snapshot, aborted } of replayed) {
       segment.abortedTransactions = aborted;
-      segment.hasUnsavedIndexes = true;
-      if (segment === this.active) this.#mustSaveActiveIndexes = true;
-      else this.#addUnsynced(segment);
+      this.#saveIndexesAgain(segment);
       if (segment.baseOffset > baseOffset) this.#snapshots.add(segment.baseOffset, this.#stamp(segment.baseOffset, snapshot));
     }
+  }
+
+  /** Lets the next {@link sync} write the real checksums after a repair, so that the next start need not read these segments. */
+  confirmIndexes(): void {
+    if (this.#isClosed || this.#list.some(({ damage }) => damage.hasUnreplayed)) return;
+    for (const segment of this.#list) if (segment.hasProvisionalIndexes) this.#saveIndexesAgain(segment);
   }
 
   /**
@@ -601,6 +605,16 @@ export class Segments {
     this.#activeFile = segment.openFile;
     this.#isActiveFileUnsynced = true;
     this.#isDirectoryUnsynced = true;
+  }
+
+  #followsUnreplayed(segment: Segment): boolean {
+    return this.#list.some(({ baseOffset, damage }) => baseOffset < segment.baseOffset && damage.hasUnreplayed);
+  }
+
+  #saveIndexesAgain(segment: Segment): void {
+    segment.hasUnsavedIndexes = true;
+    if (segment === this.active) this.#mustSaveActiveIndexes = true;
+    else this.#addUnsynced(segment);
   }
 
   #addUnsynced(segment: Segment): void {
@@ -752,7 +766,9 @@ export class Segments {
   #writeIndexesAndSnapshots(segments: readonly Segment[], opened: DiskFile[]): boolean {
     if (this.#isClosed) return false;
     try {
-      for (const segment of segments) if (segment.hasUnsavedIndexes && this.#list.includes(segment)) opened.push(...segment.writeIndexes());
+      for (const segment of segments)
+        if (segment.hasUnsavedIndexes && this.#list.includes(segment))
+          opened.push(...segment.writeIndexes({ followsUnreplayed: this.#followsUnreplayed(segment) }));
       this.#snapshots.write(opened);
       return true;
     } catch (error) {
