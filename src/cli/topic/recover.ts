@@ -56,7 +56,8 @@ export async function topicRecover(topic: string | undefined, flags: TopicRecove
         `${exactJson({ plan: planId, executed: flags.execute === true, partitions: plans.map((plan) => planAsJson(plan, failures)) })}\n`,
       );
 
-    if (plans.length === 0) printNotice('No offline partitions. No leader has found damaged offsets.');
+    if (plans.length === 0)
+      printNotice('No offline partitions. No leader has found damaged offsets since its start. To check a topic, consume it first.');
     else if (failures !== undefined) reportOutcome(plans, failures, flags);
     else if (plans.some(isElectable)) printNotice(`Dry run, nothing changed. To accept the loss and elect, add --execute --plan=${planId}`);
     else if (plans.some(isDamagePlan)) printNotice(`Dry run, nothing changed. To accept the loss, add --execute --plan=${planId}`);

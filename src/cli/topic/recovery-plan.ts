@@ -67,7 +67,9 @@ export function damageAsText({ partition, leader, damagedRanges, downBrokers }: 
   for (const range of damagedRanges) {
     lines.push(explainDamage(range));
     if (range.undecidedOffset < range.startOffset)
-      lines.push(`Warning: transactions from offset ${range.undecidedOffset} on are aborted if their commit may have been there.`);
+      lines.push(
+        `Warning: transactions that may have ended there are aborted, even committed ones. read_committed consumers lose their records in ${formatOffsets({ startOffset: range.undecidedOffset, endOffset: range.startOffset })}.`,
+      );
   }
   const title = `${nameOf(partition)} is damaged on its leader, broker ${leader}, which has found no copy so far.`;
   return `${title}\n${lines.map((line) => `  ${line}\n`).join('')}`;
