@@ -2,13 +2,16 @@ import { expect } from 'vitest';
 import { commitAsNonMember, describeTopics, listReachableGroups } from '#client';
 import { executeRecoveries, planRecoveries } from '#client/recover/index.ts';
 import { ObjectStoreError } from '#platform';
-import { batchesIn } from '#protocol';
+import { batchesIn, RecordBatch } from '#protocol';
+import { batchOf } from '#storage/testing.ts';
 import { scenario } from './scenario.ts';
 import type { ScenarioCluster } from './scenario-cluster.ts';
 
 const three = { brokers: 3, seeds: 1 };
 const withBucket = { brokers: 1, seeds: 1, bucket: {}, properties: { 'bucket.upload.interval.ms': '400' } };
 const troubleOf = (cluster: ScenarioCluster, name: string) => String(cluster.cluster.broker(name)!.status.health().trouble);
+const logOn = (cluster: ScenarioCluster, name: string) =>
+  cluster.cluster.broker(name)!.telemetry.services.logDirectory.partition('orders', 0)!;
 const isRepaired = (cluster: ScenarioCluster) => cluster.names.every((name) => !troubleOf(cluster, name).includes('damaged'));
 
 /** Writes each character as a batch, and waits until the log files have them. */
@@ -79,6 +82,42 @@ scenario(
   },
 );
 
+scenario(
+  'a new idempotent producer can write although no copy of the damage exists',
+  { brokers: 1, seeds: 1, cannotRecover: true },
+  async (cluster) => {
+    await cluster.createTopic('orders');
+    await write(cluster, 'abc');
+
+    await damage(cluster, { 'broker-1': [1] });
+    await cluster.runForMs(1500);
+
+    const batch = new RecordBatch(batchOf(['d'], { producerId: 4000n, producerEpoch: 0, baseSequence: 0 }));
+    expect(() => logOn(cluster, 'broker-1').producers.check(batch, 'client')).not.toThrow();
+  },
+);
+
+scenario('replicas that each lose another segment end with all records (S14)', three, async (cluster) => {
+  await cluster.createTopic('orders');
+  for (const values of ['ab', 'cd', 'ef', 'gh']) {
+    await write(cluster, values);
+    for (const name of cluster.names) logOn(cluster, name).roll();
+  }
+  await write(cluster, 'i');
+
+  for (const [index, name] of cluster.names.entries()) {
+    const { location } = logOn(cluster, name).segments.list[index + 1]!;
+    cluster.crash(name);
+    cluster.world.node(name).disk.remove(location);
+    cluster.cluster.damagedReplicas.add(`${name}:orders-0`);
+  }
+  for (const name of cluster.names) cluster.start(name);
+  await cluster.waitUntilReady();
+
+  expect(await readValues(cluster)).toBe('abcdefghi');
+  await cluster.waitUntil(() => isRepaired(cluster) && cluster.partitionImage('orders').isr.length === 3);
+});
+
 scenario('a leader whose uncommitted records are damaged gives way to an eligible follower', three, async (cluster) => {
   await cluster.createTopic('orders', { replicationFactor: 2, configs: { 'min.insync.replicas': '2' } });
   await write(cluster, 'ab');
@@ -129,6 +168,31 @@ scenario('a single broker repairs damage from the bucket, and gives up nothing w
 
   expect(await readValues(cluster)).toBe('abcd');
 });
+
+scenario(
+  'damage that was never uploaded prevents restore points until it is given up',
+  { ...withBucket, cannotRecover: true },
+  async (cluster) => {
+    await cluster.createTopic('orders');
+    await write(cluster, 'a');
+    const { store } = cluster;
+    const put = store.put.bind(store);
+    store.put = (name, ...rest) =>
+      name.startsWith('packs/') ? Promise.reject(new ObjectStoreError('unavailable', 'down')) : put(name, ...rest);
+    await write(cluster, 'bc');
+    await damage(cluster, { 'broker-1': [1] });
+    const broker = cluster.cluster.broker('broker-1')!;
+    const damagedAt = broker.cluster.clock.now();
+    const hasNewPoint = () => (broker.backup.status?.latestPointMs ?? 0) > damagedAt;
+    store.put = put;
+    await cluster.runForMs(10_000);
+    expect(hasNewPoint()).toBe(false);
+
+    expect((await recover(cluster)).failures).toEqual([]);
+
+    await cluster.waitUntil(hasNewPoint);
+  },
+);
 
 scenario(
   'a group coordinator loads its damaged log after the repair',

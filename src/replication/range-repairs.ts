@@ -137,6 +137,7 @@ export class RangeRepairs {
 
   async #repairLog(log: PartitionLog): Promise<void> {
     const { clock, logger, logDirectory } = this.#options;
+    const isOpen = this.#imageOf(log) !== undefined;
     for (const { damage } of log.segments.list) {
       const isDue = damage.all.some((range) => (this.#retries.get(range)?.at ?? 0) <= clock.monotonic());
       if (!isDue || this.#imageOf(log) === undefined) continue;
@@ -155,6 +156,7 @@ export class RangeRepairs {
         this.#retries.set(range, { backoff, at: clock.monotonic() + backoff.nextDelayMs() });
       }
     }
+    if (isOpen) log.producers.stopWaitingForRepair();
   }
 
   /** @returns why nothing was repaired */

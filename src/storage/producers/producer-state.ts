@@ -52,6 +52,8 @@ export class ProducerStates {
   #completed: CompletedTransaction[] = [];
   /** The headers of damaged batches that the states lack. They may be wrong, so they never confirm a duplicate. */
   #damaged: RecordBatch[] = [];
+  /** End of the last skipped range. A producer without a later batch may retry one from there, so it waits for the repair. */
+  #unknownBelow: bigint | undefined;
   /**
    * Offset of the producer snapshot from which the states were loaded. A snapshot contains only open transactions, so completed
    * transactions below this offset are unknown.
@@ -109,13 +111,26 @@ export class ProducerStates {
   check(batch: RecordBatch, origin: AppendOrigin, transactionVersion = 0): void {
     const state = this.#producers.get(batch.producerId);
     const followsDamage = origin === 'client' && this.#damaged.length > 0 && this.#followsDamagedBatch(batch, state);
+    if (
+      origin === 'client' &&
+      !followsDamage &&
+      this.#unknownBelow !== undefined &&
+      (state?.batches.at(-1)?.lastOffset ?? -1n) < this.#unknownBelow
+    )
+      throw new KafkaError('KAFKA_STORAGE_ERROR', `The last batch of producer ${batch.producerId} may be damaged. Looking for a copy`);
     if (!state || origin === 'replication' || origin === 'restore') return;
     if (batch.isControl) validateMarker(batch, state, transactionVersion);
     else validateDataBatch(batch, state, origin === 'client' && !followsDamage);
   }
 
+  /** Accepts all producers again after an attempt to repair the skipped ranges, because writes must continue without a copy too. */
+  stopWaitingForRepair(): void {
+    this.#unknownBelow = undefined;
+  }
+
   /** Like {@link apply}, for a range that cannot be read. @returns its `undecidedFrom` */
   skip(range: DamagedRange): bigint {
+    this.#unknownBelow = range.endOffset;
     const header = range.head && new RecordBatch(range.head);
     const state = header && this.#producers.get(header.producerId);
     const last = state?.producerEpoch === header?.producerEpoch ? state?.batches.at(-1) : undefined;
@@ -215,6 +230,7 @@ export class ProducerStates {
     this.#ongoing.clear();
     this.#completed = [];
     this.#damaged = [];
+    this.#unknownBelow = undefined;
     this.endOffset = offset;
     this.knowsTransactionsFrom = entries.some(({ coordinatorEpoch }) => coordinatorEpoch >= 0) ? offset : 0n;
     for (const entry of entries) {
@@ -232,7 +248,9 @@ export class ProducerStates {
 
   /** Takes the states of a replay that has reached the same offset. */
   replaceWith(other: ProducerStates): void {
+    const wasWaiting = this.#unknownBelow !== undefined;
     this.reset(other.endOffset, 0);
+    if (wasWaiting) this.#unknownBelow = other.#unknownBelow;
     for (const state of other.all) this.#add(state);
     for (const [offset, producerId] of other.#ongoing) this.#ongoing.set(offset, producerId);
     this.#completed = other.#completed;

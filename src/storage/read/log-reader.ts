@@ -336,7 +336,9 @@ export class LogReader implements FileBatchesOwner {
         const hasNextHeader = bytes.length - next >= recordBatchHeaderSize;
         // Leave the batch to the next read, which includes the header after it.
         if (!hasNextHeader && end > 0 && position + next < (segment.damage.nextFrom(position)?.from ?? segment.size)) break;
-        fault = describeOverlap(batch, expectedOffset, hasNextHeader ? baseOffsetAt(bytes, next) : view.endOffsetOf(segment));
+        fault =
+          describeOverlap(batch, expectedOffset, baseOffsetAt(bytes, next)) ??
+          describeOverlap(batch, expectedOffset, view.endOffsetOf(segment));
       }
       if (fault) throw corruptSegmentError(segment, end === 0 ? wanted.fetchOffset : expectedOffset, position + end, fault);
       if (batch.lastOffset >= wanted.upTo) break;

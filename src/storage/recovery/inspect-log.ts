@@ -83,6 +83,7 @@ class Inspection {
   readonly #findings: Finding[] = [];
   readonly #producers = new ProducerStates();
   readonly #savedEpochs: readonly EpochEntry[];
+  readonly #savedEpochsByStart: ReadonlyMap<bigint, number>;
   readonly #epochs: EpochCache;
   /** Base offsets of the segments that an interrupted truncation has renamed. */
   readonly #truncated: readonly bigint[];
@@ -103,6 +104,7 @@ class Inspection {
     const { disk, directory, names } = evidence;
     this.#evidence = evidence;
     this.#savedEpochs = (names.includes(epochCheckpointFile) && readEpochCheckpoint(disk, `${directory}/${epochCheckpointFile}`)) || [];
+    this.#savedEpochsByStart = new Map(this.#savedEpochs.map(({ startOffset, epoch }) => [startOffset, epoch]));
     this.#epochs = new EpochCache(this.#savedEpochs);
     this.#truncated = offsetsOfFiles(names, `.log${truncatedSuffix}`);
     const nameSet = new Set(names);
@@ -288,7 +290,8 @@ class Inspection {
       gaps: !isStrict,
       lastOffset: segment.baseOffset + maxRelativeOffset,
       checkGap,
-      check: (batch: RecordBatch, position: number) => this.#describeRaisedEpoch(batch, index, position),
+      check: (batch: RecordBatch, position: number) =>
+        this.#describeRaisedEpoch(batch, index, position) ?? this.#describeLoweredEpoch(batch, index, position),
     };
     let end = previousEnd;
     return scanBatches(file, options, (batch: RecordBatch) => {
@@ -367,6 +370,7 @@ class Inspection {
     const nextValid = findValidBatchAfter(file, position + 1, tail.to, nextOffset);
     const isCutOff = nextValid === undefined && isIncompleteBatch;
     if (nextValid === undefined && later.every(({ size }) => size === 0)) {
+      if (this.#endsBelowRecoveryPoint(index) && !isInJournal(nextOffset) && this.#skipDamage(index, file, fault)) return;
       // A crash cuts off a batch or leaves zeros. Other damage may have hit a batch that was acknowledged after the last checkpoint.
       const isTorn = isCutOff || hasZeroedSectors(file.readNow(position, Math.min(tail.to - position, maxTornBytes)), position);
       if (!isFlushed) endWith(isTorn || this.#evidence.isStrict || isInJournal(nextOffset) ? 'tornWrite' : 'damagedEnd');
@@ -423,9 +427,17 @@ class Inspection {
     const saved = new EpochCache(this.#savedEpochs);
     saved.truncateFromStart(startOffset);
     const last = saved.epochOf(endOffset) ?? -1;
-    const isConfirmed = after === undefined ? own !== undefined && (own <= last || hasFlippedHighBit(own, last)) : after === last;
+    const fitsOwn = own !== undefined && (own <= last || hasFlippedHighBit(own, last));
+    // The leader epochs are saved before the recovery point.
+    const isConfirmed = after === undefined ? fitsOwn || this.#endsBelowRecoveryPoint(index) : after === last;
     if ((saved.entries[0]?.epoch ?? -1) >= before && isConfirmed) return saved.entries.filter((entry) => entry.startOffset < endOffset);
     return own !== undefined && own >= before && (own === after || (head && own === before)) ? [{ epoch: own, startOffset }] : undefined;
+  }
+
+  /** Whether the next segment shows where a segment ends, and all its records were on disk. */
+  #endsBelowRecoveryPoint(index: number): boolean {
+    const next = this.#segments[index + 1];
+    return next !== undefined && next.baseOffset <= (this.#evidence.recoveryPoint ?? 0n) && this.#truncated.length === 0;
   }
 
   /** Detects a leader epoch that is too high, before it is assigned: the next batch returns to a lower one. */
@@ -445,6 +457,17 @@ class Inspection {
       return isFlipped ? `a batch with leader epoch ${epoch}, expected ${saved}` : undefined;
     }
     return next < epoch && next >= latestEpoch ? `a batch with leader epoch ${epoch} before the lower leader epoch ${next}` : undefined;
+  }
+
+  /** Detects a cleared bit in the first batch of a leader epoch. The next batch must confirm the checkpoint, which may be stale. */
+  #describeLoweredEpoch(batch: RecordBatch, index: number, position: number): string | undefined {
+    const { baseOffset, partitionLeaderEpoch: epoch } = batch;
+    const saved = this.#savedEpochsByStart.get(baseOffset);
+    if (saved === undefined || epoch >= saved || !isOneBit(epoch ^ saved) || batch.recordCount === 0 || this.#evidence.isStrict)
+      return undefined;
+    const next = this.#epochAt(index, position + batch.sizeInBytes, { checkCrc: true });
+    const isConfirmed = next === (this.#savedEpochsByStart.get(batch.lastOffset + 1n) ?? saved);
+    return isConfirmed ? `a batch with leader epoch ${epoch}, expected ${saved}` : undefined;
   }
 
   /** The leader epoch of the batch at a file position, or of the next segment at the end of the file; undefined without a valid batch. */
@@ -567,7 +590,11 @@ class Inspection {
 /** A stale checkpoint could explain a small difference between two leader epochs. */
 function hasFlippedHighBit(epoch: number, savedEpoch: number): boolean {
   const bits = epoch ^ savedEpoch;
-  return bits >= 256 && (bits & (bits - 1)) === 0;
+  return bits >= 256 && isOneBit(bits);
+}
+
+function isOneBit(bits: number): boolean {
+  return bits > 0 && (bits & (bits - 1)) === 0;
 }
 
 function isZeroHeader(file: DiskFile, position: number): boolean {

@@ -28,7 +28,12 @@ export class DamagedLogs {
   }
 
   get all(): PartitionLog[] {
-    for (const log of this.#reported) if (log.failure !== undefined || log.segments.damagedRanges.length === 0) this.#reported.delete(log);
+    for (const log of this.#reported) {
+      if (log.failure === undefined && log.segments.damagedRanges.length > 0) continue;
+      // Retention may have deleted the range before any attempt to repair it.
+      log.producers.stopWaitingForRepair();
+      this.#reported.delete(log);
+    }
     return [...this.#reported];
   }
 

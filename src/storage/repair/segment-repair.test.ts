@@ -31,12 +31,12 @@ class Bench {
     return this.directory.partition('orders', 0) ?? expect.fail(this.directory.failedPartitions()[0]?.failure.message);
   }
 
-  async write(batches: readonly Buffer[]): Promise<this> {
+  async write(batches: readonly Buffer[], epochOf = (index: number): number => (index < 3 ? 1 : 2)): Promise<this> {
     const { directory, log } = await createLog(this.world, config);
     this.directory = directory;
     for (const [index, batch] of batches.entries()) {
       if (index % 6 === 0) log.roll();
-      const { firstOffset } = log.append(batch, { leaderEpoch: index < 3 ? 1 : 2, origin: 'coordinator' });
+      const { firstOffset } = log.append(batch, { leaderEpoch: epochOf(index), origin: 'coordinator' });
       this.originals.push(...batchesIn(Buffer.from(await readBatches(log, firstOffset, 1, log.logEndOffset))));
     }
     await log.syncFiles();
@@ -266,6 +266,97 @@ test('giving up a commit marker keeps the transaction committed, if the transact
   await bench.restart('the loss of its indexes');
 
   expect(await bench.readCommitted()).toEqual(['0:kept']);
+});
+
+test('giving up a range commits no transaction whose abort marker is in a later range (S15)', async () => {
+  const later = [marker(4n, 'ABORT'), data(4n, 'next'), marker(4n, 'COMMIT')];
+  const bench = await new Bench().write([data(4n, 'aborted'), ...plain().slice(0, 5), ...later]);
+  for (const index of [1, 2, 6]) await bench.damage(index);
+  await bench.restart('a kill');
+  await bench.findUnreadable();
+
+  while (bench.log.segments.damagedRanges.length > 0) await bench.giveUp();
+  await bench.restart('the loss of its indexes');
+
+  expect(await bench.readCommitted()).not.toContain('0:aborted');
+});
+
+test('garbage in the header of an abort marker does not pass for a data batch (S15)', async () => {
+  const bench = await new Bench().write([data(4n, 'aborted'), marker(4n, 'ABORT'), data(4n, 'next'), marker(4n, 'COMMIT')]);
+  await bench.damage(1, (bytes) => bytes.fill('A', 17, 70));
+  await bench.restart('a kill');
+  expect(await bench.readCommitted()).toEqual([]);
+
+  await bench.giveUp();
+
+  expect(await bench.readCommitted()).toEqual(['2:next']);
+});
+
+test('giving up one offset that is too large for a marker aborts nothing, even without its header', async () => {
+  const bench = await new Bench().write([data(4n, 'kept'), batchOf(['x'.repeat(100)]), marker(4n, 'COMMIT')]);
+  await bench.damage(1, (bytes) => bytes.fill('A', 0, 70));
+  await bench.restart('a kill');
+
+  await bench.giveUp();
+
+  expect(await bench.readCommitted()).toEqual(['0:kept']);
+});
+
+test('a marker that has lost the start of its header can be given up while other transactions are open', async () => {
+  const bench = await new Bench().write([data(5n, 'kept'), data(4n, 'aborted'), marker(4n, 'ABORT'), marker(5n, 'COMMIT')]);
+  await bench.damage(2, (bytes) => bytes.fill('x', 0, 20));
+  await bench.restart('a kill');
+
+  await bench.giveUp();
+
+  expect(await bench.readCommitted()).toEqual(['0:kept']);
+});
+
+test('a raised base offset is damage even if the next header is destroyed', async () => {
+  const bench = await new Bench().write(plain());
+  await bench.damage(6, (bytes) => (bytes[6]! ^= 1));
+  await bench.damage(7, (bytes) => bytes.fill(0, 0, 30));
+
+  await expect(readBatches(bench.log, 12n, 1, 24n)).rejects.toThrow('offsets 12 to 15 are damaged');
+});
+
+test.each(endings)('a first batch of a leader epoch that has got the previous epoch is damage after %s', async (ending) => {
+  const bench = await new Bench().write(plain(), (index) => (index < 8 ? 2 : 3));
+  await bench.damage(8, (bytes) => (bytes[15]! ^= 1));
+  await bench.restart(ending);
+  expect(await bench.findUnreadable()).toEqual([16, 17]);
+
+  await bench.repair();
+
+  expect([await bench.findUnreadable(), bench.log.epochs.epochOf(16n)]).toEqual([[], 3]);
+});
+
+test.each([0, 255])('bytes of value %i at the end of the segment before an empty one damage only their offsets', async (value) => {
+  for (const ending of endings) {
+    const bench = await new Bench().write(plain());
+    bench.log.roll();
+    await bench.restart('a clean stop');
+    await bench.damage(10, (bytes) => bytes.fill(value));
+
+    for (const start of [1, 2]) {
+      await bench.restart(ending);
+      expect(await bench.findUnreadable(), `${ending} ${start}`).toEqual([20, 21, 22, 23]);
+    }
+  }
+});
+
+test('the retry of a batch whose header is destroyed at a start waits for the repair', async () => {
+  const at = (producerId: bigint, baseSequence: number) => batchOf(['value'], { producerId, producerEpoch: 0, baseSequence });
+  const bench = await new Bench().write([at(4n, 0), at(4n, 1), at(5n, 0)]);
+  await bench.damage(1, (bytes) => bytes.fill('x', 0, 61));
+  await bench.restart('a kill');
+  const append = (batch: Buffer) => bench.log.append(batch, { leaderEpoch: 2, origin: 'client' });
+
+  expect(() => append(at(4n, 1))).toThrow('may be damaged');
+  expect(append(at(5n, 1))).toMatchObject({ firstOffset: 3n });
+  await bench.repair();
+
+  expect(append(at(4n, 1))).toMatchObject({ firstOffset: 1n, duplicate: true });
 });
 
 test('a producer whose last batch is damaged at a start can continue, and its retry is never appended twice', async () => {

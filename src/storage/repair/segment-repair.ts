@@ -191,7 +191,8 @@ export class SegmentRepair {
 
   /** Ends each transaction that is open before a range as the transaction index says. If the index lacks the range, aborts them. */
   *#findLostMarkers(range: DamagedRange, open: readonly OpenTransaction[]): Steps<LostMarker[]> {
-    const { segments, producers, logStartOffset } = this.#log;
+    const { segments, logStartOffset } = this.#log;
+    const producers = this.#lastReliableStates();
     const isKnown = range.undecidedFrom === undefined;
     const aborted = isKnown ? segments.abortedTransactions(range.startOffset, range.startOffset) : [];
     const affected = findAffectedTransactions(range, open);
@@ -215,6 +216,16 @@ export class SegmentRepair {
     if (isKnown || offset < range.endOffset || range.endOffset <= logStartOffset) return markers;
     const problem = `${describeOffsets(range)} have no room to abort the ${markers.length} transactions that may have ended there`;
     throw new KafkaError('INVALID_REQUEST', `${problem}. Restore the topic, or delete the records before offset ${range.endOffset}`);
+  }
+
+  /** After a range that was not replayed, a transaction can look committed although its abort marker is in that range. */
+  #lastReliableStates(): ProducerStates {
+    const { segments, producers } = this.#log;
+    const unreplayed = segments.damagedRanges.find(({ undecidedFrom }) => undecidedFrom !== undefined);
+    if (unreplayed === undefined) return producers;
+    const earlier = new ProducerStates();
+    loadSnapshot(earlier, segments, 0, unreplayed.startOffset);
+    return earlier;
   }
 
   /** The type of the next marker of each producer, up to the next damage. */

@@ -106,7 +106,10 @@ export class DamageScan {
     if (endOffset <= startOffset) return undefined;
     const isOriginal = header !== undefined && to - from >= recordBatchHeaderSize && !isPlaceholder(header);
     const isSingle =
-      isOriginal && (header.sizeInBytes === to - from || (header.baseOffset === startOffset && header.lastOffset + 1n === endOffset));
+      isOriginal &&
+      (endOffset === startOffset + 1n ||
+        header.sizeInBytes === to - from ||
+        (header.baseOffset === startOffset && header.lastOffset + 1n === endOffset));
     return {
       startOffset,
       endOffset,

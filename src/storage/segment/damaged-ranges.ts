@@ -96,20 +96,24 @@ export function describeOffsets({ startOffset, endOffset }: OffsetRange): string
 }
 
 /** Finds the transactions whose marker may be in a range. @param producers their states at the start of the range */
-export function findAffectedTransactions({ head, originalBytes }: DamagedRange, producers: readonly OpenTransaction[]): OpenTransaction[] {
+export function findAffectedTransactions(range: DamagedRange, producers: readonly OpenTransaction[]): OpenTransaction[] {
+  const { head, originalBytes = 0 } = range;
+  const offsets = range.endOffset - range.startOffset;
   const open = producers.filter(({ currentTxnFirstOffset }) => currentTxnFirstOffset >= 0n);
   if (head === undefined) return open;
-  if (originalBytes! > maxMarkerBytes) return [];
+  if (originalBytes > maxMarkerBytes) return [];
   const batch = new RecordBatch(head);
-  // A control batch has no sequence, so two fields would have to be wrong.
-  if (!batch.isControl && batch.baseSequence >= 0 && batch.maxTimestamp > 0n && batch.recordCount > 0) return [];
+  // A control batch has no sequence, so two fields would have to be wrong. The record count rules out garbage.
+  if (!batch.isControl && batch.baseSequence >= 0 && batch.maxTimestamp > 0n && batch.recordCount > 0 && batch.recordCount <= offsets)
+    return [];
   const fitsCrc = ({ producerId }: OpenTransaction) => {
     const bytes = Buffer.from(head);
     bytes.writeBigInt64BE(producerId, producerIdPosition);
     return batch.sizeInBytes === bytes.length && new RecordBatch(bytes).isValidCrc();
   };
-  // Zeros look like producer id 0, so trust the field only if the sequence after it is intact.
-  const owner = open.find(fitsCrc) ?? open.find(({ producerId }) => producerId === batch.producerId && batch.baseSequence !== 0);
+  // Zeros look like producer id 0, so trust the field only if the timestamp before it and the sequence after it have none.
+  const isTrusted = batch.maxTimestamp !== 0n && batch.baseSequence !== 0;
+  const owner = open.find(fitsCrc) ?? open.find(({ producerId }) => producerId === batch.producerId && isTrusted);
   return owner === undefined ? open : [owner];
 }
 
