@@ -73,8 +73,11 @@ const remedies: readonly Remedy[] = [
     name: 'started a new cluster',
     advice: /stop all brokers, and give each a new data directory/,
     apply(tools) {
-      for (const host of tools.hosts.cluster.switchedOn) moveAway(tools, host);
-      for (const host of tools.hosts.cluster.switchedOn) tools.hosts.startLater(host, 0);
+      for (const host of tools.hosts.cluster.switchedOn) {
+        moveAway(tools, host);
+        correctPeers(tools, host);
+        tools.hosts.startLater(host, 0);
+      }
     },
   },
 ];

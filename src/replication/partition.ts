@@ -160,6 +160,11 @@ export class Partition {
     return maxOffset(this.highWatermark, maxOffset(startOffset, acknowledgedOffset));
   }
 
+  /** For a leader: no record from this offset on is committed. On probation, its high watermark is only a hint. */
+  get maxCommittedOffset(): bigint {
+    return this.#trust.state === 'verified' ? this.highWatermark : this.log.logEndOffset;
+  }
+
   /** Whether this replica has records, but has neither led nor reached a leader since it was opened. The others may lack these records. */
   get hasUncomparedRecords(): boolean {
     return this.#trust.state === 'uncompared' && (this.#following?.contact ?? 'none') === 'none';

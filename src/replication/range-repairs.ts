@@ -196,6 +196,7 @@ export class RangeRepairs {
     const search: Search = { patches: [], bytes: 0 };
     const state = this.#imageOf(log);
     if (copies === undefined || state === undefined) return search;
+    const replica = this.#options.partitions.replica(log.topic, partition)!;
     // A leader commits all its records. Its high watermark cannot show that while the damage stops its followers.
     const isCommitted = range.endOffset <= log.highWatermark || state.leader === nodeId;
     const missing = () => (search.bytes < maxPatchBytes ? findUncovered(range, search.patches) : []);
@@ -213,10 +214,11 @@ export class RangeRepairs {
         while (startOffset < endOffset && missing().length > 0) {
           const copy = await copies.readReplica(brokerId, { topicId, partition, startOffset, endOffset, isCommitted });
           const isFound = copy.endOffset > startOffset;
-          // A follower cannot fetch past the damage of its leader. If it is eligible, the records were never committed.
-          const blocksFollower = state.leader === nodeId && copy.intactEndOffset < endOffset && log.highWatermark <= copy.intactEndOffset;
+          // A follower cannot fetch past the damage of its leader.
+          const blocksFollower = state.leader === nodeId && copy.intactEndOffset < endOffset;
           const needsWholeLog = isFound ? !accept(copy) : blocksFollower;
-          if (needsWholeLog && copy.intactEndOffset >= 0n && this.#canReplace(log, brokerId)) search.replacement = brokerId;
+          const hasCommitted = copy.intactEndOffset >= (state.leader === nodeId ? replica.maxCommittedOffset : 0n);
+          if (needsWholeLog && hasCommitted && this.#canReplace(log, brokerId)) search.replacement = brokerId;
           startOffset = isFound ? copy.endOffset : endOffset;
         }
       }

@@ -153,15 +153,15 @@ export function explainConflict(
 ): string | undefined {
   const rejoin = 'move the data directory away, and start with a new one';
   if (own.clusterId !== null && [own, ...others].every(({ logEndOffset }) => logEndOffset === 0n))
-    return 'the cluster has no controller, and no broker that responds has its metadata. Start the other brokers. If all disks were lost, stop all brokers, and give each a new data directory';
+    return 'the cluster has no controller, and no broker that responds has its metadata. Start the other brokers. If all disks were lost, stop all brokers, and give each a new data directory and only the remaining brokers as --peers';
   const voters = others.filter(({ id }) => own.voters.some((voter) => voter.id === id));
   const foreign = [...new Set(voters.filter(({ clusterId }) => clusterId !== null && clusterId !== own.clusterId).map(({ id }) => id))];
   if (foreign.length > 0 && 2 * foreign.length >= own.voters.length)
     return `the cluster has no controller: another cluster runs in place of its voters (${foreign.join(', ')}). Check --peers and DNS. To join that cluster, ${rejoin}`;
-  // In one history, a log has all that was committed before its last epoch.
-  const fork = voters.find(
-    ({ clusterId, lastEpoch, committed }) => clusterId === own.clusterId && lastEpoch < own.lastEpoch && lacks(committed),
-  );
+  // In one history, a log has all that was committed before its last epoch, and an only voter has the last epoch.
+  const hasMovedOn = ({ id, committed, voters, isHeld }: Standing) =>
+    lacks(committed) || (!isHeld && voters.length === 1 && voters[0]!.id === id);
+  const fork = voters.find((voter) => voter.clusterId === own.clusterId && voter.lastEpoch < own.lastEpoch && hasMovedOn(voter));
   return (
     fork &&
     `this broker has no controller: voter ${fork.id} runs from an older copy, so the cluster has two histories. To join that voter, ${rejoin}. To keep the history of this broker, see "Restored voters" in docs/operating/lost-disks.md`
