@@ -98,3 +98,24 @@ scenario('a broker that starts with a slow disk under load catches up without jo
   await writeUntil(cluster, 30_000, () => cluster.cluster.broker(name)!.status.catchUp.explain() === undefined);
   expect(isrSize(cluster)).toBe(2);
 });
+
+for (const position of [0, 1]) {
+  scenario(`the voters replace a crashed controller although successor ${position + 1} has fsyncs of 2 s`, options, async (cluster) => {
+    const raftOf = (name: string) => cluster.cluster.broker(name)!.raft;
+    const controller = cluster.names.find((name) => raftOf(name).state === 'leader')!;
+    const others = cluster.names.filter((name) => name !== controller);
+    await cluster.createTopic('orders');
+    await write(cluster);
+    await write(cluster);
+    await cluster.runForMs(2000);
+    const { logEndOffset } = raftOf(controller);
+    cluster.world.node(others[position]!).disk.stallNext('sync', 2000, { times: Number.POSITIVE_INFINITY });
+
+    cluster.crash(controller);
+
+    await cluster.waitUntil(() => others.every((name) => raftOf(name).highWatermark > logEndOffset), undefined, 60_000);
+    const { leaderEpoch } = raftOf(others[0]!).leader;
+    await write(cluster);
+    expect(raftOf(others[0]!).leader.leaderEpoch).toBe(leaderEpoch);
+  });
+}

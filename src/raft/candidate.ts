@@ -1,6 +1,6 @@
 import type { RaftContext } from './context.ts';
 import type { RaftState } from './state.ts';
-import type { RaftRequest, RaftResponse, ReplicaKey } from './types.ts';
+import type { RaftRequest, RaftResponse, ReplicaKey, Voter } from './types.ts';
 import { requestVotes, VoteCounter } from './votes.ts';
 
 /** The candidate state: the node has started a new epoch, voted for itself and requests votes from the other voters. */
@@ -9,13 +9,21 @@ export class Candidate implements RaftState {
   readonly leader = undefined;
   readonly votedFor: ReplicaKey;
   readonly grantsPreVote = true;
+  /** For how long earlier rounds of this election have waited for votes. */
+  readonly waitedMs: number;
   readonly #context: RaftContext;
+  readonly #epoch: number;
+  readonly #startedAt: number;
   readonly #votes: VoteCounter;
   #electionDeadline: number;
   #isLost = false;
 
-  constructor(context: RaftContext) {
+  /** @param resumed the previous round in this epoch; see {@link canResumeWith} */
+  constructor(context: RaftContext, resumed: Candidate | undefined) {
     this.#context = context;
+    this.#epoch = context.election.epoch;
+    this.#startedAt = resumed === undefined ? context.now : resumed.#startedAt;
+    this.waitedMs = context.now - this.#startedAt;
     this.votedFor = { id: context.self.id, directoryId: context.self.directoryId };
     this.#votes = new VoteCounter(context);
     this.#electionDeadline = context.electionDeadline();
@@ -25,6 +33,15 @@ export class Candidate implements RaftState {
   start(): void {
     if (this.#votes.isWon) this.#context.transitionTo.leader(this.#votes.grantingVoters);
     else requestVotes(this.#context, this, this.#votes, { preVote: false });
+  }
+
+  /**
+   * Whether these voters may still elect this node in the same epoch, after a timeout. A voter with a slow disk has persisted its vote by
+   * then. In each new epoch, it would be too late again.
+   */
+  canResumeWith(voters: readonly Voter[]): boolean {
+    const { epoch, leaderId } = this.#context.election;
+    return epoch === this.#epoch && leaderId === -1 && !voters.some((voter) => this.#votes.hasDenied(voter));
   }
 
   deadline(): number {

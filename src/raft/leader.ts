@@ -20,6 +20,8 @@ import { findVoter, isSameReplica, replicaKeyString, sortById } from './voters.t
 
 /** Initial interval of the BeginQuorumEpoch requests to a voter that is not fetching. The interval increases later in the epoch. */
 const initialBeginQuorumEpochIntervalMs = 100;
+/** Limits the wait for slow voters, because a long network partition also delays votes. */
+const maxGraceMs = 30_000;
 
 interface WaitingFetch {
   readonly requestId: number;
@@ -43,14 +45,20 @@ export class Leader implements RaftState {
   readonly #waitingFetches = new Map<number, WaitingFetch>();
   readonly #nextBeginQuorumEpochAt = new Map<string, number>();
   readonly #beginQuorumEpochPending = new Set<string>();
+  /** Extends the wait for the fetches of a majority, until a fast commit shows that the majority needs no slow voter. */
+  #graceMs: number;
+  #appendedAt: number;
 
-  constructor(context: RaftContext) {
+  /** @param voteDelayMs how late the votes were. A slow voter can need as long for its other writes, and does not fetch meanwhile */
+  constructor(context: RaftContext, voteDelayMs: number) {
     this.#context = context;
     const { address, directoryId, id } = context.self;
     this.leader = { id, address };
     this.votedFor = { id, directoryId };
     this.epochStartOffset = context.log.endOffset;
     this.#startedAt = context.now;
+    this.#appendedAt = context.now;
+    this.#graceMs = Math.min(voteDelayMs, maxGraceMs);
     this.#changes = new VoterChanges(context, this);
     this.#autoJoin = new AutoJoin(context, this, this.#changes);
   }
@@ -126,6 +134,7 @@ export class Leader implements RaftState {
 
   /** Called after an append. Flushes the log and responds to the fetches that are waiting for new records. */
   handleAppend(): void {
+    this.#appendedAt = this.#context.now;
     this.#context.emit({ type: 'flush' });
     for (const waiting of [...this.#waitingFetches.values()]) this.#completeFetch(waiting);
   }
@@ -208,7 +217,7 @@ export class Leader implements RaftState {
   #resignDeadline(): number {
     const { config, self, voters } = this.#context;
     const needed = this.#context.quorumSize() - (findVoter(voters.latest, self) === undefined ? 0 : 1);
-    return this.progress.lastQuorumFetchAt(voters.latest, self, needed, this.#startedAt) + config.fetchTimeoutMs * 1.5;
+    return this.progress.lastQuorumFetchAt(voters.latest, self, needed, this.#startedAt) + config.fetchTimeoutMs * 1.5 + this.#graceMs;
   }
 
   /**
@@ -230,6 +239,7 @@ export class Leader implements RaftState {
     if (offset === undefined || offset <= this.epochStartOffset) return;
     const wasEstablished = this.isEstablished;
     if (!context.raiseHighWatermark(offset)) return;
+    if (offset === log.endOffset && context.now - this.#appendedAt < context.config.fetchTimeoutMs / 8) this.#graceMs = 0;
     if (!wasEstablished) context.emit({ type: 'leaderChange', leaderId: self.id, epoch: context.election.epoch });
     for (const waiting of [...this.#waitingFetches.values()]) {
       if (waiting.request.highWatermark < offset) this.#completeFetch(waiting);

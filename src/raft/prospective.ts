@@ -26,7 +26,7 @@ export class Prospective implements RaftState {
 
   /** Sends the pre-vote requests. Call this method after the node has entered the prospective state. */
   start(): void {
-    if (this.#votes.isWon) this.#context.transitionTo.candidate();
+    if (this.#votes.isWon) this.#context.transitionTo.candidate(this.#votes.grantingVoters);
     else requestVotes(this.#context, this, this.#votes, { preVote: true });
   }
 
@@ -41,7 +41,7 @@ export class Prospective implements RaftState {
   handleResponse(request: RaftRequest, response: RaftResponse): void {
     if (request.type !== 'vote' || response.type !== 'vote') return;
     this.#votes.countVote(request.voter, response);
-    if (this.#votes.isWon) this.#context.transitionTo.candidate();
+    if (this.#votes.isWon) this.#context.transitionTo.candidate(this.#votes.grantingVoters);
     else if (this.#votes.isLost) this.#endPreVote(this.#context.electionDeadline());
   }
 

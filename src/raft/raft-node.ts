@@ -53,6 +53,7 @@ export interface RaftNodeOptions {
 export class RaftNode {
   readonly #context: RaftContext;
   #state: RaftState;
+  #lastCandidacy: Candidate | undefined;
   #shuttingDown = false;
 
   constructor(options: RaftNodeOptions) {
@@ -68,7 +69,7 @@ export class RaftNode {
       unattached: (epoch, electionAt) => this.#becomeUnattached(epoch, electionAt),
       follower: (epoch, leader) => this.#becomeFollower(epoch, leader),
       prospective: () => this.#becomeProspective(),
-      candidate: () => this.#becomeCandidate(),
+      candidate: (granting) => this.#becomeCandidate(granting),
       leader: (granting) => this.#becomeLeader(granting),
       resigned: () => this.#resignLeadership(),
     };
@@ -331,11 +332,13 @@ export class RaftNode {
     prospective.start();
   }
 
-  #becomeCandidate(): void {
+  #becomeCandidate(granting: readonly Voter[]): void {
     const context = this.#context;
     const self = { id: context.self.id, directoryId: context.self.directoryId };
-    context.persistElection({ epoch: context.nextEpoch(), leaderId: -1, votedFor: self });
-    const candidate = new Candidate(context);
+    const resumed = this.#lastCandidacy?.canResumeWith(granting) ? this.#lastCandidacy : undefined;
+    if (resumed === undefined) context.persistElection({ epoch: context.nextEpoch(), leaderId: -1, votedFor: self });
+    const candidate = new Candidate(context, resumed);
+    this.#lastCandidacy = candidate;
     this.#transitionTo(candidate);
     candidate.start();
   }
@@ -348,7 +351,7 @@ export class RaftNode {
       votedFor: { id: context.self.id, directoryId: context.self.directoryId },
     });
     context.electionEnded();
-    const leader = new Leader(context);
+    const leader = new Leader(context, this.#lastCandidacy!.waitedMs);
     this.#transitionTo(leader);
     leader.start(granting);
   }

@@ -46,6 +46,7 @@ import * as served from './served-requests.ts';
 import type { SnapshotStore } from './snapshot-store.ts';
 import {
   defaultRaftConfig,
+  type ElectionState,
   type EpochEnd,
   type RaftConfig,
   type RaftEffect,
@@ -109,6 +110,8 @@ export class Raft {
   /** Why the last request to a peer failed, by `host:port`. The entry of a peer is removed when the peer responds again. */
   readonly #unreachablePeers = new Map<string, string>();
   readonly #lostVoters = new LostVoters();
+  /** Total duration of the slow writes of the election state. */
+  #stalledMs = 0;
   #processing = false;
   #started = false;
   #closed = false;
@@ -228,14 +231,14 @@ export class Raft {
 
   /** Number of observers; undefined if this node is not the leader. */
   get observerCount(): number | undefined {
-    return this.#node.leaderState?.progress.observers(this.#node.voters, this.#clock.monotonic()).length;
+    return this.#node.leaderState?.progress.observers(this.#node.voters, this.#now()).length;
   }
 
   /** Ids of the voters that have not fetched within the fetch timeout. Empty unless this node is the leader. */
   get silentVoters(): readonly number[] {
     const { leaderState, voters } = this.#node;
     if (leaderState === undefined) return [];
-    const since = this.#clock.monotonic() - this.#config.fetchTimeoutMs;
+    const since = this.#now() - this.#config.fetchTimeoutMs;
     const isSilent = (voter: Voter) => (leaderState.progress.of(voter)?.lastFetchMs ?? -1) < since;
     return voters.filter((voter) => voter.id !== this.nodeId && isSilent(voter)).map(({ id }) => id);
   }
@@ -423,7 +426,7 @@ export class Raft {
   append(leaderEpoch: number, records: readonly Buffer[]): bigint {
     if (records.length === 0) throw new KafkaError('INVALID_RECORD', 'A metadata batch must contain at least one record.');
     if (this.#closed || this.#effects.length > 0) throw new KafkaError('NOT_CONTROLLER');
-    const { effects, lastOffset } = this.#node.append(leaderEpoch, records, this.#clock.monotonic());
+    const { effects, lastOffset } = this.#node.append(leaderEpoch, records, this.#now());
     const failure = this.#executeAppend(effects);
     if (failure !== undefined) {
       // If the disk is full, nothing was appended, and the caller can retry.
@@ -487,7 +490,7 @@ export class Raft {
   }
 
   async describeQuorum(request: DescribeQuorumRequest): Promise<DescribeQuorumResponseInput> {
-    const now = { wall: this.#clock.now(), monotonic: this.#clock.monotonic() };
+    const now = { wall: this.#clock.now(), monotonic: this.#now() };
     return describeQuorum(request, this.#node, this.#view, this.#self, now);
   }
 
@@ -569,7 +572,7 @@ export class Raft {
         this.#feed.run();
         const event = this.#events.shift();
         if (event === undefined) break;
-        this.#effects = [...this.#node.step(event, this.#clock.monotonic())];
+        this.#effects = [...this.#node.step(event, this.#now())];
       }
     } catch (error) {
       this.#fail(error);
@@ -585,7 +588,7 @@ export class Raft {
     this.#timer = undefined;
     this.#timerAt = at;
     if (at === Number.POSITIVE_INFINITY) return;
-    this.#timer = this.#clock.after(Math.max(0, at - this.#clock.monotonic()), () => {
+    this.#timer = this.#clock.after(Math.max(0, at - this.#now()), () => {
       this.#timerAt = Number.POSITIVE_INFINITY;
       this.#dispatch({ type: 'tick' });
     });
@@ -595,9 +598,7 @@ export class Raft {
   #execute(effect: RaftEffect): Promise<void> | undefined {
     switch (effect.type) {
       case 'persistElection':
-        return this.#retryWhileDiskFull(() =>
-          writeElection({ disk: this.#disk, directory: this.#options.directory, root: this.#root }, effect.election),
-        );
+        return this.#retryWhileDiskFull(() => this.#writeElection(effect.election));
       case 'persistFormation': {
         const written = this.#retryWhileDiskFull(() => writeFormation(this.#disk, this.#options.directory, effect.formation));
         if (effect.formation?.founded === false) return written;
@@ -655,6 +656,18 @@ export class Raft {
         this.#fail(new ClusterMismatchError(effect.message));
         return undefined;
     }
+  }
+
+  /** The time of RaftNode. It omits slow writes of the election state, which would use up a timeout before the request is sent. */
+  #now(): number {
+    return this.#clock.monotonic() - this.#stalledMs;
+  }
+
+  async #writeElection(election: ElectionState): Promise<void> {
+    const startedAt = this.#clock.monotonic();
+    await writeElection({ disk: this.#disk, directory: this.#options.directory, root: this.#root }, election);
+    const tookMs = Math.floor(this.#clock.monotonic() - startedAt);
+    if (tookMs > this.#config.electionTimeoutMs / 4) this.#stalledMs += tookMs;
   }
 
   #observeCommitLatency(highWatermark: bigint): void {

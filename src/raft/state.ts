@@ -37,7 +37,8 @@ export interface StateTransitions {
   unattached(epoch: number, electionAt?: number): void;
   follower(epoch: number, leader: { readonly id: number; readonly address: Address }): void;
   prospective(): void;
-  candidate(): void;
+  /** @param granting the voters that have granted the pre-vote */
+  candidate(granting: readonly Voter[]): void;
   leader(granting: readonly Voter[]): void;
   resigned(): void;
 }

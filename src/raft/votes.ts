@@ -33,6 +33,10 @@ export class VoteCounter {
     return this.voters.length - this.#denied.size < this.#quorum;
   }
 
+  hasDenied(voter: Voter): boolean {
+    return this.#denied.has(replicaKeyString(voter));
+  }
+
   get grantingVoters(): readonly Voter[] {
     return [...this.#granted.values()];
   }
