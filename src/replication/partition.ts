@@ -154,6 +154,11 @@ export class Partition {
     return leader !== undefined && leader.followers.size > 0 && !this.#host.hasBrokerSession() && !leader.canCommit(this.#now());
   }
 
+  /** Why this broker must not acknowledge records now, even committed ones (B17). */
+  get acknowledgementRefusal(): string | undefined {
+    return this.#host.explainReadOnly?.(this, 'acknowledge');
+  }
+
   /** No record from this offset on was acknowledged to a producer, as far as this replica can tell. */
   get acknowledgedEndOffset(): bigint {
     const { startOffset = 0n, acknowledgedOffset = 0n } = this.#leader ?? {};
@@ -707,7 +712,7 @@ export class Partition {
     if (offset === undefined || offset <= this.highWatermark || this.#host.highWatermarks?.defers(this)) return;
     log.highWatermark = offset;
     // Ask again, because the broker may have been paused since the append.
-    const readOnly = this.hasWaitingProducers ? this.#host.explainReadOnly?.(this, 'acknowledge') : undefined;
+    const readOnly = this.hasWaitingProducers ? this.acknowledgementRefusal : undefined;
     if (readOnly !== undefined) this.#writes().producers.fail(new KafkaError('NOT_ENOUGH_REPLICAS_AFTER_APPEND', readOnly));
     this.#createdWrites?.producers.release(offset);
     this.changes.notifyAll();

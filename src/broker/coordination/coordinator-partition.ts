@@ -17,6 +17,10 @@ export class CoordinatorPartition implements CoordinatorLog {
     return this.#partition.topic === transactionsTopic.name && this.#partition.hasLostLease;
   }
 
+  get acknowledgementRefusal(): string | undefined {
+    return this.#partition.acknowledgementRefusal;
+  }
+
   get logStartOffset(): bigint {
     return this.#partition.log.logStartOffset;
   }

@@ -45,6 +45,8 @@ export interface RecordCodec<CoordinatorRecord> {
 export interface CoordinatorLog {
   /** Whether clients must look for another coordinator, because this broker is cut off from the cluster. */
   readonly isCutOff?: boolean;
+  /** Why this broker must not acknowledge records now, even committed ones. */
+  readonly acknowledgementRefusal?: string | undefined;
   readonly logStartOffset: bigint;
   readonly logEndOffset: bigint;
   readonly highWatermark: bigint;

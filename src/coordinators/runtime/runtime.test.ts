@@ -259,6 +259,21 @@ test('if a request times out before its records are committed, the actions that 
   expect(effects).toEqual(['loaded 0', 'notify a']);
 });
 
+test('a coordinator that becomes read-only after an append does not acknowledge it (B17)', async () => {
+  const { runtime, log, lead, pass, effects } = startRuntime(new MemoryLog({ commitsImmediately: false }));
+  lead();
+  await pass();
+  const write = trackOutcome(runtime.request(0, (core) => core.set('a', '1')));
+  await pass();
+
+  log.acknowledgementRefusal = 'the lease has ended';
+  log.commit();
+  await pass();
+
+  expect(write.error).toBe('COORDINATOR_NOT_AVAILABLE');
+  expect(effects).toEqual(['loaded 0', 'notify a']);
+});
+
 test('the runtime calls tick() when the next deadline of the coordinator expires', async () => {
   const { runtime, lead, pass, world, cores } = startRuntime();
   lead();

@@ -220,7 +220,7 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
       if (!(await loadCoordinator(core, log, codec, clock.scheduler, () => this.#isUnloaded, onMalformed))) return;
       this.#core = core;
       core.stateSize?.moveTo(this.#options.totalSize);
-      this.#stopWatching = log.watchHighWatermark(() => this.#runAndReportErrors(() => this.#outbox.sendCommitted(log.highWatermark)));
+      this.#stopWatching = log.watchHighWatermark(() => this.#runAndReportErrors(() => this.#sendCommitted()));
       const ms = Math.round(clock.monotonic() - startedAt);
       logger.debug({ partition: name, endOffset: String(log.logEndOffset), ms }, 'coordinator has loaded its log');
       this.notify((loaded, scope) => loaded.onLoaded(scope));
@@ -229,6 +229,14 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
       logger.error({ partition: name, error: String(error) }, 'coordinator could not load its log; will retry');
       this.#loadLater();
     }
+  }
+
+  #sendCommitted(): void {
+    // Ask again, because the broker may have been paused since the append. As after a timeout, the effects still run.
+    const { acknowledgementRefusal, highWatermark } = this.#options.log;
+    if (acknowledgementRefusal !== undefined)
+      this.#outbox.failTimedOutRequests(Number.POSITIVE_INFINITY, new KafkaError('COORDINATOR_NOT_AVAILABLE', acknowledgementRefusal));
+    this.#outbox.sendCommitted(highWatermark);
   }
 
   #requireLoadedCore(): Core {

@@ -9,6 +9,7 @@ export class MemoryLog implements CoordinatorLog {
   commitsImmediately: boolean;
   /** While set, all appends fail with this error. */
   appendError: KafkaError | undefined;
+  acknowledgementRefusal: string | undefined;
   #bytes: Buffer = Buffer.alloc(0);
   #logEndOffset = 0n;
   #highWatermark = 0n;
