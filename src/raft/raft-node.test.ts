@@ -262,6 +262,49 @@ test('a leader without fetches from a majority resigns after 1.5 fetch timeouts 
   expect(() => node.core.append(2, [Buffer.from('x')], node.now)).toThrow(/is not the leader/);
 });
 
+/** Responds to the node's latest vote or pre-vote request to broker 2. */
+function answerVote(node: TestNode, granted: boolean): void {
+  const { requestId } = node.sent('vote').findLast(({ expectedId }) => expectedId === 2)!;
+  node.step({ type: 'response', requestId, response: { type: 'vote', ...responseBase(node.core.epoch), granted } });
+}
+
+function winNextPreVote(node: TestNode): void {
+  while (node.core.stateName !== 'prospective') node.wait();
+  answerVote(node, true);
+}
+
+test.each([
+  { answer: 'late', newEpochs: 0 },
+  { answer: 'denied', newEpochs: 1 },
+])('after a $answer vote, the next round of a candidate raises the epoch by $newEpochs', ({ answer, newEpochs }) => {
+  const node = new TestNode();
+  winNextPreVote(node);
+  const { epoch } = node.core;
+  if (answer === 'denied') answerVote(node, false);
+
+  winNextPreVote(node);
+
+  expect([node.core.stateName, node.core.epoch]).toEqual(['candidate', epoch + newEpochs]);
+});
+
+test.each([
+  { commitMs: 10, waitsLonger: false },
+  { commitMs: 2000, waitsLonger: true },
+])('after late votes and a commit in $commitMs ms, a leader waits longer for fetches: $waitsLonger', ({ commitMs, waitsLonger }) => {
+  const node = new TestNode();
+  winNextPreVote(node);
+  winNextPreVote(node);
+  answerVote(node, true);
+  node.step({ type: 'flushed' });
+  node.request(fetch(2, node.core.epoch, node.log.endOffset), node.now + commitMs);
+  expect(node.core.isEstablishedLeader).toBe(true);
+  const since = node.now;
+
+  while (node.core.stateName === 'leader') node.wait();
+
+  expect(node.now - since > 3000).toBe(waitsLonger);
+});
+
 test('a follower flushes fetched records before its next fetch', () => {
   const { fetchId, node } = follower();
   const response = {
