@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { MemoryObjectStore } from '#platform';
 import { batchesIn } from '#protocol';
 import { readAnnouncement, writeAnnouncement } from './announcement.ts';
@@ -66,6 +66,22 @@ test('the copy of a running cluster has no entry, and the second run writes only
       .filter((name) => name.startsWith('packs/'))
       .toArray(),
   ).toHaveLength(first.size + 1);
+});
+
+test.each([
+  { cluster: 'running', skewMs: 3_600_000, isComplete: false },
+  { cluster: 'running', skewMs: -3_600_000, isComplete: false },
+  { cluster: 'killed', skewMs: 3_600_000, isComplete: true },
+  { cluster: 'killed', skewMs: -3_600_000, isComplete: true },
+])('a copy recognizes a $cluster cluster although its clock is off by $skewMs ms (B15)', async ({ cluster, skewMs, isComplete }) => {
+  const backup = new TestBackup();
+  await backup.write('ab');
+  if (cluster === 'killed') backup.uploader.close();
+  const { platform } = backup.world.node('operator');
+  vi.spyOn(platform.clock, 'now').mockReturnValue(platform.clock.now() + skewMs);
+  const source = await backup.world.finish(RestoreSource.open(new Bucket({ store: backup.bucket.store }, platform), { takesLease: false }));
+
+  expect(await backup.world.finish(copyBackup(source, copier(backup, newKey).target))).toBe(isComplete);
 });
 
 test('sweeps, copies and verification ignore the announcement of a successor', async () => {

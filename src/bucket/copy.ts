@@ -1,20 +1,24 @@
 /** Copies a backup to another prefix, with another key. The copy has the same id, so tiered topics stay readable. */
+import { sleep } from '#platform';
 import type { Bucket } from './bucket.ts';
 import { BucketError, DamagedBackupError } from './errors.ts';
 import type { Entry, Extent } from './format.ts';
 import { folders, numberOf, packName } from './names.ts';
-import { takeOverDelayMs } from './ownership.ts';
+import { Silence, takeOverDelayMs } from './ownership.ts';
 import type { RestoreSource } from './restore-source.ts';
 
 /** Each running copy holds one pack in memory twice. */
 const parallelPacks = 4;
 const parallelEntries = 16;
+const pollIntervalMs = 1000;
 const endlessOffset = 2n ** 63n;
 
 export interface CopyOptions {
   readonly signal?: AbortSignal | undefined;
   /** Called once. @param total bytes of all packs */
   observe?(total: number): Promise<{ at(done: number): void; end(): void }>;
+  /** Called once, before the wait for a cluster that has not released its prefix. */
+  onWait?(waitMs: number): void;
 }
 
 /**
@@ -23,7 +27,7 @@ export interface CopyOptions {
  * @returns whether the copy is complete
  * @throws BucketError, DamagedBackupError, ObjectStoreError, the reason of the signal
  */
-export async function copyBackup(source: RestoreSource, target: Bucket, { signal, observe }: CopyOptions = {}): Promise<boolean> {
+export async function copyBackup(source: RestoreSource, target: Bucket, { signal, observe, onWait }: CopyOptions = {}): Promise<boolean> {
   const { bucket, catalog } = source;
   const { scheduler } = bucket.clock;
   const { head } = catalog;
@@ -34,8 +38,10 @@ export async function copyBackup(source: RestoreSource, target: Bucket, { signal
     entry.prefixId === head.prefixId && entry.sequence === head.sequence && entry.writtenAtMs === head.writtenAtMs;
   if (copied !== undefined && !isSame(copied)) throw new BucketError(`${target.store.location} has another backup. Use an empty prefix`);
   await target.probe();
-  // The wall clock is enough here, because a copy displaces nobody.
-  const hasStopped = head.isReleased || bucket.clock.now() - head.writtenAtMs >= takeOverDelayMs(head);
+  // The wall clock only saves the wait beside a running cluster. It proves no silence, because clocks differ.
+  const seemsRunning = !head.isReleased && Math.abs(bucket.clock.now() - head.writtenAtMs) < takeOverDelayMs(head);
+  const silence = new Silence();
+  const remainingMs = () => silence.remainingMs(bucket.clock.monotonic(), catalog);
 
   const whole = catalog.toEntry();
   const existing = new Set(await Array.fromAsync(target.store.list(folders.packs), ({ name }) => name));
@@ -50,7 +56,14 @@ export async function copyBackup(source: RestoreSource, target: Bucket, { signal
     progress?.at((doneBytes += old[0]!.objectBytes));
   };
   await scheduler.forEach(packs, copy, { parallel: parallelPacks }).finally(() => progress?.end());
-  if (!hasStopped || (await bucket.findHead()) !== head.sequence) return false;
+  if (seemsRunning) return false;
+  if (!head.isReleased) onWait?.(remainingMs());
+  for (; ; await sleep(bucket.clock, pollIntervalMs, signal)) {
+    const isSilent = remainingMs() === 0;
+    if ((await bucket.findHead()) !== head.sequence) return false;
+    if (isSilent) break;
+    await source.renewLease();
+  }
 
   // The newest entry gets all logs and extents, so the others need only their restore points.
   const items = { logs: whole.logs, extents: extents.sort((a, b) => Number(a.baseOffset - b.baseOffset)) };

@@ -1,5 +1,5 @@
 import { Bucket, copyBackup } from '#bucket';
-import { formatBytes } from '#notation';
+import { formatBytes, formatDuration } from '#notation';
 import { nodePlatform, silentLogger } from '#platform';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type BucketFlags, openBucket, openStore, readKey } from '../common/bucket-flags.ts';
@@ -26,8 +26,12 @@ export async function backupCopy(flags: BackupCopyFlags): Promise<ExitCode> {
   if (store.location === access.store.location) throw new UsageError('--to', store.location, 'is the backup itself', 'Use an empty prefix');
   const target = new Bucket({ store, key }, platform);
   const observe = (total: number) => progressBar('Copying', total, formatBytes, { lineIntervalMs: progressLineIntervalMs });
+  const onWait = (waitMs: number) =>
+    printExplanation(`The cluster has not stopped cleanly. Checking for ${formatDuration(waitMs / 1000)} that it stays silent.\n`);
   const isComplete = await withRestoreSource(access, platform, (source) =>
-    withInterruption(target, `The copy was interrupted. ${howToContinue}`, (signal) => copyBackup(source, target, { signal, observe })),
+    withInterruption(target, `The copy was interrupted. ${howToContinue}`, (signal) =>
+      copyBackup(source, target, { signal, observe, onWait }),
+    ),
   ).finally(() => store.close());
   if (!isComplete)
     throw new CliError(
