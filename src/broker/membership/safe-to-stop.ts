@@ -152,7 +152,11 @@ function findPartitionObstacles(
   };
   return [
     ...describe(waiting, 'other replicas are down or behind'),
-    ...describe(withSlowSpare, 'a replica with a slow disk must first rejoin the ISR', { isPermanent: true }),
+    ...describe(
+      withSlowSpare,
+      'a replica with a slow disk rejoins the ISR only after the stop. Writes pause until then, unless you repair that disk first',
+      { isPermanent: true },
+    ),
     ...describe(permanent, 'the replication factor leaves no spare replica', { isPermanent: true }),
   ];
 }
