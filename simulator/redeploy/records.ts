@@ -101,10 +101,10 @@ export class DropChecker {
       if (before === undefined || logStartOffset <= before.startOffset || logStartOffset > before.endOffset) continue;
       // A successor keeps what it has restored in a log of its own, and lets the log of a paused owner expire.
       const restored = successor?.restoredPoint?.partitions().find(({ topic }) => topic === tieredTopic);
-      if (restored !== undefined && logStartOffset <= restored.endOffset) continue;
+      const isRestored = restored !== undefined && logStartOffset <= restored.endOffset;
       const bucket = snapshotOf(access, this.#platform);
       const dropped = { startOffset: before.startOffset, endOffset: logStartOffset };
-      if (!(await hasRecords(bucket, broker.raft.clusterId!, dropped).catch(() => false)))
+      if (!(await hasRecords(bucket, isRestored ? undefined : broker.raft.clusterId!, dropped).catch(() => false)))
         throw new Violation(
           'B10',
           `${host} has dropped offsets ${dropped.startOffset} to ${logStartOffset}, which its bucket cannot give it`,
@@ -113,9 +113,14 @@ export class DropChecker {
   }
 }
 
-async function hasRecords(bucket: Bucket, clusterId: string, range: { startOffset: bigint; endOffset: bigint }): Promise<boolean> {
-  const logs = [...(await bucket.loadCatalog()).logs()];
-  const log = logs.findLast((each) => each.topic === tieredTopic && each.clusterId === clusterId && findHole(each, range) === undefined);
+/** @param clusterId undefined for the log of any cluster */
+async function hasRecords(
+  bucket: Bucket,
+  clusterId: string | undefined,
+  range: { startOffset: bigint; endOffset: bigint },
+): Promise<boolean> {
+  const logs = [...(await bucket.loadCatalog()).logs()].filter((each) => clusterId === undefined || each.clusterId === clusterId);
+  const log = logs.findLast((each) => each.topic === tieredTopic && findHole(each, range) === undefined);
   const extents = log?.extents.filter(({ baseOffset, endOffset }) => endOffset > range.startOffset && baseOffset < range.endOffset);
   return extents !== undefined && (await bucket.readExtents(extents)).every((content) => Buffer.isBuffer(content));
 }
