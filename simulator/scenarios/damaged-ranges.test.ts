@@ -118,21 +118,28 @@ scenario('replicas that each lose another segment end with all records (S14)', t
   await cluster.waitUntil(() => isRepaired(cluster) && cluster.partitionImage('orders').isr.length === 3);
 });
 
-scenario('a leader whose uncommitted records are damaged gives way to an eligible follower', three, async (cluster) => {
-  await cluster.createTopic('orders', { replicationFactor: 2, configs: { 'min.insync.replicas': '2' } });
-  await write(cluster, 'ab');
-  const [leader, follower] = [cluster.leaderOf('orders'), cluster.followersOf('orders')[0]!];
-  cluster.crash(follower);
-  await cluster.waitUntil(() => cluster.partitionImage('orders').isr.length === 1);
-  for (const value of 'xy') await cluster.produceOnce(leader, 'orders', value, { acks: 1 });
-  await cluster.runForMs(1500);
-  await damage(cluster, { [leader]: [2] });
+scenario(
+  'a damaged leader keeps its later records, although an eligible follower lacks them (C1)',
+  { ...three, cannotRecover: true },
+  async (cluster) => {
+    await cluster.createTopic('orders', { replicationFactor: 2, configs: { 'min.insync.replicas': '2' } });
+    await write(cluster, 'ab');
+    const [leader, follower] = [cluster.leaderOf('orders'), cluster.followersOf('orders')[0]!];
+    cluster.crash(follower);
+    await cluster.waitUntil(() => cluster.partitionImage('orders').isr.length === 1);
+    for (const value of 'xy') await cluster.produceOnce(leader, 'orders', value, { acks: 1 });
+    await cluster.runForMs(1500);
+    await damage(cluster, { [leader]: [2] });
 
-  cluster.start(follower);
-  await cluster.waitUntil(() => cluster.partitionImage('orders').isr.length === 2);
+    cluster.start(follower);
+    await cluster.runForMs(3000);
+    expect(troubleOf(cluster, leader)).toContain('"topic recover"');
+    await recover(cluster);
 
-  expect(await readValues(cluster)).toBe('ab');
-});
+    await cluster.waitUntil(() => cluster.partitionImage('orders').isr.length === 2);
+    expect(logOn(cluster, follower).logEndOffset).toBe(4n);
+  },
+);
 
 scenario('a corrupt log that was set aside still repairs the damage of its leader', three, async (cluster) => {
   await cluster.createTopic('orders', { replicationFactor: 2, configs: { 'min.insync.replicas': '1' } });

@@ -214,9 +214,7 @@ export class RangeRepairs {
         while (startOffset < endOffset && missing().length > 0) {
           const copy = await copies.readReplica(brokerId, { topicId, partition, startOffset, endOffset, isCommitted });
           const isFound = copy.endOffset > startOffset;
-          // A follower cannot fetch past the damage of its leader.
-          const blocksFollower = state.leader === nodeId && copy.intactEndOffset < endOffset;
-          const needsWholeLog = isFound ? !accept(copy) : blocksFollower;
+          const needsWholeLog = isFound && !accept(copy);
           const hasCommitted = copy.intactEndOffset >= (state.leader === nodeId ? replica.maxCommittedOffset : 0n);
           if (needsWholeLog && hasCommitted && this.#canReplace(log, brokerId)) search.replacement = brokerId;
           startOffset = isFound ? copy.endOffset : endOffset;
