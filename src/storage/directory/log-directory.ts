@@ -721,12 +721,7 @@ export class LogDirectory {
     const usesReserve = strict || this.#options.usesReserve?.(partition.topic) === true;
     const { cleanedOffset, purgedTombstonesBefore = 0n } = partition;
     const options = { ...partition, host: this.#host, strict, usesReserve, used: this.#addUsedLog };
-    // An earlier start may have guessed the log start offset, and saved it since. Until the next registration, the loss is still noted.
-    const mayLackStart =
-      recovered !== undefined &&
-      recovered.logStartOffset > 0n &&
-      (recovered.findings.some(({ kind }) => kind === 'unknownLogStart') || this.#lastRun.wasLostEarlier(partition));
-    const log = new PartitionLog(options, recovered && { ...recovered, cleanedOffset, purgedTombstonesBefore, mayLackStart });
+    const log = new PartitionLog(options, recovered && { ...recovered, cleanedOffset, purgedTombstonesBefore });
     const missing = recovered?.findings.find(({ kind, isDamagedRange }) => kind === 'missingOffsets' && !isDamagedRange);
     if (missing) this.#missingOffsets.set(log, missing.detail);
     return log;

@@ -83,7 +83,7 @@ export class PartitionLog implements ReplicaLog {
   readonly #guessedStart: bigint | undefined;
 
   /** @param recovered undefined for a new log */
-  constructor(options: PartitionLogOptions, recovered?: RecoveredLog & SavedCompaction & { readonly mayLackStart?: boolean }) {
+  constructor(options: PartitionLogOptions, recovered?: RecoveredLog & SavedCompaction) {
     const { host, used } = options;
     this.topic = options.topic;
     this.partition = options.partition;
@@ -94,7 +94,7 @@ export class PartitionLog implements ReplicaLog {
     this.#usesReserve = options.usesReserve;
     this.#config = options.config;
     this.#highWatermark = recovered?.logStartOffset ?? 0n;
-    this.#guessedStart = recovered?.mayLackStart ? recovered.logStartOffset : undefined;
+    this.#guessedStart = recovered?.isStartGuessed ? recovered.logStartOffset : undefined;
     if (recovered) {
       this.#parts = this.#createParts(recovered);
       used(this);

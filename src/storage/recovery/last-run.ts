@@ -36,14 +36,12 @@ export class LastRun {
   readonly #options: LastRunOptions;
   #marker: RunMarker;
   readonly #lost: Set<string>;
-  readonly #lostEarlier: ReadonlySet<string>;
 
   constructor(options: LastRunOptions) {
     const { disk, path, recoveryPoints, isStrict, isCopy } = options;
     this.#options = options;
     const names = disk.list(path);
     this.#lost = new Set(readTextIfExists(disk, `${path}/${lostPartitionsFile}`)?.split('\n'));
-    this.#lostEarlier = new Set(this.#lost);
     const partitions = names.flatMap((name) => parsePartitionDirectoryName(name) ?? []);
     const shutdown = readCleanShutdownMarker(disk, path);
     const running = readRunMarker(disk, path);
@@ -82,11 +80,6 @@ export class LastRun {
   /** The partitions that the next registration reports, because they may have lost acknowledged records. */
   get lostPartitions(): { topic: string; partition: number }[] {
     return [...this.#lost].flatMap((name) => parsePartitionDirectoryName(name) ?? []);
-  }
-
-  /** Whether an earlier run has found a loss in a partition, and has not reported it. */
-  wasLostEarlier({ topic, partition }: { topic: string; partition: number }): boolean {
-    return this.#lostEarlier.has(partitionDirectoryName(topic, partition));
   }
 
   /** The epoch for the marker of a clean shutdown, if this run has not registered. An unclean shutdown must not look clean afterwards. */

@@ -264,3 +264,11 @@ describe('a base offset that is too high in a compacted log', () => {
     expect([...batchesIn(world.disk.readFile(segmentPath(0n)))]).toHaveLength(4);
   });
 });
+
+test('a guessed log start offset is still a guess after a clean restart (C3)', async () => {
+  const { world } = await createStoppedLog([[0n], [1n]], 'kill');
+  for (const { path } of world.disk.files()) if (/00\.log|-checkpoint$/.test(path)) world.disk.remove(path);
+  await (await openDirectory(world)).close();
+
+  expect((await openDirectory(world)).partition('orders', 0)!.isStartGuessed).toBe(true);
+});

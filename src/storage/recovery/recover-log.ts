@@ -1,7 +1,7 @@
 import { rewriteFile } from '../disk/rewrite-file.ts';
 import type { EpochCache } from '../format/epoch-cache.ts';
 import { fsync } from '../format/errors.ts';
-import { segmentFileName } from '../format/file-names.ts';
+import { guessedStartSuffix, segmentFileName } from '../format/file-names.ts';
 import type { ProducerStates } from '../producers/producer-state.ts';
 import { restoreRecentBatches } from '../producers/recent-batches.ts';
 import { Segment } from '../segment/segment.ts';
@@ -25,6 +25,8 @@ export interface RecoveredLog extends RecoveredSegments {
   readonly producers: ProducerStates;
   /** Whether recovery has found offset gaps. It does not read all batches, so there may be others. */
   readonly hasGaps: boolean;
+  /** Whether this or an earlier start has only guessed the log start offset. */
+  readonly isStartGuessed: boolean;
   readonly findings: readonly Finding[];
 }
 
@@ -48,13 +50,21 @@ export async function recoverLog(evidence: LogEvidence, options: RecoveryOptions
   // A recovery point above the log end may be stale, so it says nothing about the segments that were read.
   const syncedOffset =
     recoveryPoint <= logEndOffset ? recoveryPoint : (segments.find((each) => each.hasUnsavedIndexes)?.baseOffset ?? logEndOffset);
-  const recovered = { ...log, segments, syncedOffset };
+  const recovered = { ...log, segments, syncedOffset, isStartGuessed: await rememberGuess(log, evidence) };
   if (ending !== 'clean' || log.segments.length === 0) {
     await rewriteUnsynced(recovered, evidence, options);
     // The names of the files may be only in the page cache, too.
     await fsync(directory, () => disk.syncDirectory(directory));
   }
   return recovered;
+}
+
+/** The next checkpoint makes a guessed log start offset look certain, and followers would then delete their earlier records (C3). */
+async function rememberGuess({ findings, logStartOffset }: InspectedLog, { disk, directory, names }: LogEvidence): Promise<boolean> {
+  const name = segmentFileName(logStartOffset, guessedStartSuffix);
+  if (!findings.some(({ kind }) => kind === 'unknownLogStart')) return names.includes(name);
+  await disk.replace(`${directory}/${name}`, Buffer.alloc(0));
+  return true;
 }
 
 async function inspectAndRepair(evidence: LogEvidence, { carryOut }: RecoveryOptions): Promise<InspectedLog> {
