@@ -12,6 +12,7 @@ const events: Record<string, (trust: LogTrust) => unknown> = {
   'hears nothing': (trust) => trust.stopFollowing(5, 'none'),
   reaches: (trust) => trust.stopFollowing(5, 'reached'),
   'catches up': (trust) => trust.stopFollowing(5, 'caught up'),
+  'matches an empty log': (trust) => trust.stopFollowing(5, 'caught up', true),
 };
 
 function after(story: string): LogTrust {
@@ -24,6 +25,7 @@ test.each([
   ['follows, hears nothing', 'uncompared'],
   ['follows, reaches', 'unverified'],
   ['follows, catches up', 'verified'],
+  ['follows, matches an empty log, leads', 'on probation'],
   ['follows, reaches, lags, catches up', 'verified'],
   ['follows, catches up, follows, reaches', 'verified'],
   ['follows, catches up, lags', 'unverified'],

@@ -76,10 +76,11 @@ export class LogTrust {
     return isInSync ? highWatermark : undefined;
   }
 
-  stopFollowing(leaderEpoch: number, contact: Contact): void {
+  /** @param isEmpty two empty logs match even if both have lost their records */
+  stopFollowing(leaderEpoch: number, contact: Contact, isEmpty = false): void {
     this.#lastRole = contact === 'caught up' ? { leaderEpoch, uncommittedFrom: 'if in sync' } : undefined;
-    if (contact === 'caught up') this.#enter(verified);
-    else if (contact === 'reached' && this.#state !== verified)
+    if (contact === 'caught up' && !isEmpty) this.#enter(verified);
+    else if (contact !== 'none' && this.#state !== verified)
       this.#enter({ name: 'unverified', followsSinceEpoch: Math.min(this.#followsSinceEpoch, leaderEpoch) });
   }
 

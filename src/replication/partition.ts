@@ -699,7 +699,7 @@ export class Partition {
   #stopFollowing(): void {
     const following = this.#following;
     if (following === undefined) return;
-    this.#trust.stopFollowing(following.leaderEpoch, following.contact);
+    this.#trust.stopFollowing(following.leaderEpoch, following.contact, this.log.logEndOffset === 0n);
     following.end();
     this.#following = undefined;
   }

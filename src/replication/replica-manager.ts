@@ -192,9 +192,10 @@ export class ReplicaManager {
     const names = [...followed, ...led].map(({ topic, index }) => `${topic}-${index}`);
     if (names.length === 0) return undefined;
     const listed = `${names.slice(0, 3).join(', ')}${names.length > 3 ? ', ...' : ''}`;
+    const restart = led.some(({ leader }) => leader!.isr.length > 1) ? 'restart this broker to copy them, or ' : '';
     const advice =
       followed.length === 0
-        ? 'see docs/operating/lost-disks.md'
+        ? `${restart}see docs/operating/lost-disks.md`
         : `to set those of this broker aside, set unclean.leader.election.enable=true for ${followed[0]!.topic} until it is in sync`;
     return `the leader lacks committed records of ${listed}, which another replica may have: ${advice}`;
   }

@@ -27,6 +27,15 @@ test('a repeated AlterPartition request changes nothing and returns the current 
   expect(cluster.alterPartition('orders', [1, 2, 3])).toMatchObject({ errorCode: 'NONE', isr: [1, 2, 3], partitionEpoch: 0 });
 });
 
+test('after a handover to a replica that was not eligible, the shorter logs cannot be elected (C1)', () => {
+  const cluster = createReplicatedCluster();
+  cluster.alterPartition('orders', [1, 2]);
+
+  cluster.alterPartition('orders', [3]);
+
+  expect(cluster.partition('orders')).toMatchObject({ leader: 3, isr: [3], elr: [] });
+});
+
 test('a leader hands the partition over by leaving the ISR', () => {
   const cluster = createReplicatedCluster();
 

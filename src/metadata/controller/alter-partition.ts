@@ -70,7 +70,10 @@ function changeIsr(
   records: MetadataRecord[],
 ): Row {
   const target = { isr: isr.map(({ brokerId }) => brokerId), leaderRecoveryState: requested.leaderRecoveryState };
-  const record = changePartition(state, topic, partition, target);
+  // A leader hands over to a replica that is not eligible only if the eligible ones lack its records.
+  const eligible = [...partition.isr, ...partition.elr];
+  const uncleanReplicas = target.isr.some((id) => eligible.includes(id)) ? [] : eligible;
+  const record = changePartition(state, topic, partition, { ...target, uncleanReplicas });
   let after = partition;
   if (record?.name === 'PartitionChangeRecord') {
     records.push(record);
