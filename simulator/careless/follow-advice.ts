@@ -68,6 +68,14 @@ const remedies: readonly Remedy[] = [
         return hanging.length > 0;
       }),
   },
+  {
+    name: 'restarted a broker',
+    advice: /restart this broker/,
+    async apply({ hosts, waitFor }, host) {
+      await waitFor(hosts.cluster.stop(host));
+      hosts.startLater(host, 0);
+    },
+  },
   { name: 'stopped a retired broker', advice: /is retired: stop it/, apply: ({ hosts }, host) => hosts.cluster.setDuty(host, 'off') },
   {
     name: 'started a new cluster',

@@ -37,12 +37,14 @@ export class LastCopyChecker {
     if (!this.#removed.get(record.by)?.has(record.id)) this.records.set(record.id, record);
   }
 
-  /** Finds all records on all disks. Directories of deleted partitions do not count, because a broker is about to remove them. */
+  /** Finds all records on all disks. Deleted partitions and segments do not count, because a broker is about to remove them. */
   findCopies(): Copies {
     const copies = new Map<number, Copy[]>();
     for (const host of this.#cluster.names) {
       const { disk } = this.#cluster.world.node(host);
-      for (const { path } of disk.files().filter(({ path }) => /\.log|journal/.test(path) && !/-delete\/|__cluster_metadata/.test(path))) {
+      for (const { path } of disk
+        .files()
+        .filter(({ path }) => /\.log|journal/.test(path) && !/-delete\/|\.deleted$|__cluster_metadata/.test(path))) {
         const place = placeOf(path);
         for (const [, id] of disk.contentOf(path).toString('latin1').matchAll(recordPattern))
           copies.set(Number(id), [...(copies.get(Number(id)) ?? []), { host, place, path }]);

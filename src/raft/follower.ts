@@ -212,6 +212,12 @@ export class Follower implements RaftState {
       this.#flushBeforeNextFetch();
       return;
     }
+    // A restored voter has reused an epoch, so only the bounds of the batches show the divergence.
+    const { baseOffset = context.log.endOffset } = response.batches?.[0] ?? {};
+    if (baseOffset < context.log.endOffset) {
+      context.emit({ type: 'fatal', message: explainLostMetadata(this.leader.id, baseOffset) });
+      return;
+    }
     this.#leaderHighWatermark = response.highWatermark;
     if (response.batches !== undefined && response.batches.length > 0) this.#append(response.batches, response.bytes ?? Buffer.alloc(0));
     else this.#raiseHighWatermark(true);

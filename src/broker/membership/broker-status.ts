@@ -221,7 +221,7 @@ export class BrokerStatus {
     if (!this.#options.raft.isFormed) {
       const why = this.#isAboutToFound
         ? `it waits up to ${formationGraceMs / 1000} s for ${this.#options.raft.silentAddresses.map(formatAddress).join(', ')}, which may have a cluster`
-        : `it needs ${this.#foundersNeeded} of the ${this.#options.brokerCount} brokers in --peers to be up`;
+        : `it needs ${this.#foundersNeeded} of the ${this.#options.brokerCount} brokers in --peers to be up (if one is gone for good, remove it from --peers)`;
       return { ready: false, why: `the cluster is not formed yet: ${why}` };
     }
     if (this.#options.disk.wantsFence)

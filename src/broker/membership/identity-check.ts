@@ -20,6 +20,7 @@ import { claimError, hasOwnData, hasRecords, removeClaim, saveClaim } from './cl
 import {
   decideStart,
   explainConflict,
+  extendsWait,
   isOtherCluster,
   type Peer,
   type StartFacts,
@@ -59,7 +60,7 @@ export class IdentityCheck {
   readonly #addresses: readonly Address[];
   /** The last response from each of them. 'unknown' is that of an older version, or of Apache Kafka. */
   readonly #answers = new Map<Address, Standing | 'unknown'>();
-  /** The brokers that have responded to their latest call, by address. */
+  /** The brokers that have responded to their latest call, or have called since, by address. */
   readonly #responders = new Map<string, Standing>();
   /** The addresses to which a request is in flight. */
   readonly #calling = new Set<string>();
@@ -70,6 +71,7 @@ export class IdentityCheck {
   readonly #epochAtStart: number;
   /** `--peers` of the last run that has joined the cluster. Only these addresses can belong to brokers that it has retired. */
   #formerPeers: readonly string[];
+  #startedAt = 0;
   #lastNewAnswerAt = 0;
   #waitReason: string | undefined;
   #timer: Timer | undefined;
@@ -77,9 +79,10 @@ export class IdentityCheck {
 
   constructor(options: IdentityCheckOptions) {
     this.#options = options;
-    const { raft, claim } = options.parts;
+    const { raft, claim, endpoints } = options.parts;
+    const claimants = claim?.alone && isSameAddress(claim.alone, endpoints[0]!) ? claim.addresses : [];
     const voters = raft.isHeld ? raft.voters.filter(({ id }) => id !== raft.nodeId).map(({ address }) => address) : [];
-    const unlisted = [...voters, ...(claim?.addresses ?? [])].filter((one) => !options.peers.some((peer) => isSameAddress(peer, one)));
+    const unlisted = [...voters, ...claimants].filter((one) => !options.peers.some((peer) => isSameAddress(peer, one)));
     this.#addresses = [...options.peers, ...unlisted];
     this.#formerPeers = readPeers(options.platform.disk, options.parts.logDirectory.path);
     this.#epochAtStart = options.parts.raft.leader.leaderEpoch;
@@ -87,7 +90,8 @@ export class IdentityCheck {
   }
 
   start(): void {
-    this.#lastNewAnswerAt = this.#options.platform.clock.monotonic();
+    this.#startedAt = this.#options.platform.clock.monotonic();
+    this.#lastNewAnswerAt = this.#startedAt;
     this.#callAll();
   }
 
@@ -117,6 +121,7 @@ export class IdentityCheck {
       this.#callNow(this.#addresses);
     }
     if (this.#stored?.image?.brokers.get(sender.id) !== undefined) this.#confirmWith(sender);
+    if (sender.clusterId === own.clusterId) this.#responders.set(formatAddress(sender), sender);
     // An observer cannot be elected, so it passes its later metadata on.
     const shares = sender.isHeld && sender.clusterId === own.clusterId && claimed.id === -1 && !own.voters.some(({ id }) => id === own.id);
     const laterMetadata = shares ? await raft.readAfter(logEndOf(sender)) : Buffer.alloc(0);
@@ -230,7 +235,8 @@ export class IdentityCheck {
       this.#answers.delete(address);
       return;
     }
-    if (!this.#answers.has(address)) this.#lastNewAnswerAt = platform.clock.monotonic();
+    const now = platform.clock.monotonic();
+    if (!this.#answers.has(address) || (other !== 'unknown' && extendsWait(own, other, now - this.#startedAt))) this.#lastNewAnswerAt = now;
     this.#answers.set(address, other);
     this.#confirmWith(other);
     const isMember = (id: number) => image().brokers.get(id) !== undefined || parts.raft.voters.some((voter) => voter.id === id);

@@ -1,6 +1,14 @@
 import { expect, test } from 'vitest';
 import type { Standing } from '#protocol/extensions/compare-clusters.ts';
-import { decideStart, type Peer, type StartFacts, yieldsToClaim, yieldsToLateBroker } from './identity-rules.ts';
+import {
+  decideStart,
+  explainConflict,
+  extendsWait,
+  type Peer,
+  type StartFacts,
+  yieldsToClaim,
+  yieldsToLateBroker,
+} from './identity-rules.ts';
 
 const member = (id: number) => ({ id, host: `broker-${id}`, port: 9092 });
 const standing = (id: number, changes: Partial<Standing>) =>
@@ -97,4 +105,25 @@ test.each<[string, Peer[], string]>([
   ['a voter has a new disk', [up(2), up(3, { voters: [], isHeld: false })], 'go on 0'],
 ])('one of three voters decides if %s', (_, peers, outcome) => {
   expect(outcomeOf(three, { peers })).toBe(outcome);
+});
+
+test.each([
+  { lastEpoch: 6, uptimeMs: 30_000, waits: true },
+  { lastEpoch: 5, uptimeMs: 30_000, waits: false },
+  { lastEpoch: 6, uptimeMs: 60_000, waits: false },
+])('a cold start keeps waiting only for a voter with a later log, and not forever: %o', ({ lastEpoch, uptimeMs, waits }) => {
+  expect(extendsWait(standing(1, log), standing(2, { ...log, lastEpoch }), uptimeMs)).toBe(waits);
+});
+
+test.each<[string, Partial<Standing>, Partial<Standing>, boolean, RegExp]>([
+  ['the others only lag', {}, { lastEpoch: 4 }, false, /^nothing$/],
+  ['it only lags', {}, { lastEpoch: 6 }, true, /^nothing$/],
+  ['it has a new disk', { logEndOffset: 0n, lastEpoch: 0 }, {}, true, /^nothing$/],
+  ['all have new disks', { logEndOffset: 0n }, { logEndOffset: 0n }, false, /If all disks were lost/],
+  ['its voters were replaced', {}, { clusterId: 'theirs' }, true, /another cluster .* \(2, 3\)/],
+  ['its voters were restored', {}, { lastEpoch: 4 }, true, /two histories/],
+])('a broker advises a step only with evidence: %s', (_, own, others, lacks, advice) => {
+  const responders = [2, 3].map((id) => standing(id, { ...log, ...others }));
+
+  expect(explainConflict(standing(1, { ...log, ...own }), responders, () => lacks) ?? 'nothing').toMatch(advice);
 });

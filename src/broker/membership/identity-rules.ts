@@ -9,6 +9,8 @@ import type { Claim } from './claim.ts';
 const silentPeersGraceMs = 10_000;
 /** Several voters wait less for other brokers, because `--peers` often keeps the addresses of retired ones. */
 const silentObserversGraceMs = 3000;
+/** Limits the wait for a voter that responds, but cannot win its election. */
+const laterVoterGraceMs = 60_000;
 
 export function isOtherCluster(own: Standing, other: Standing): boolean {
   return own.clusterId !== null && other.clusterId !== null && own.clusterId !== other.clusterId;
@@ -113,7 +115,7 @@ function decideAlone(facts: StartFacts): StartDecision {
 function decideColdStart({ own, peers, waitedMs }: StartFacts): StartDecision {
   if (waitedMs >= silentPeersGraceMs || peers.some(({ answer }) => answer === 'unknown')) return goOn;
   const answers = peers.flatMap(({ answer }) => (typeof answer === 'object' ? [answer] : []));
-  const voters = answers.filter(({ id, clusterId, voters }) => clusterId === own.clusterId && voters.some((voter) => voter.id === id));
+  const voters = answers.filter((answer) => isFellowVoter(own, answer));
   const later = voters.find((voter) => compareLogPositions(voter, own) > 0);
   const waitFor = (what: string): StartDecision => ({
     action: 'wait',
@@ -125,6 +127,15 @@ function decideColdStart({ own, peers, waitedMs }: StartFacts): StartDecision {
   const lacksVoter = own.voters.some(({ id }) => id !== own.id && !answers.some((answer) => answer.id === id));
   const lacksPeer = waitedMs < silentObserversGraceMs && peers.some(({ answer, listed }) => answer === undefined && listed !== 'no');
   return lacksVoter || lacksPeer ? waitFor('the others') : goOn;
+}
+
+/** Whether a response restarts the wait of a cold start. On a busy machine, the voter with the latest log needs time for its election. */
+export function extendsWait(own: Standing, other: Standing, uptimeMs: number): boolean {
+  return uptimeMs < laterVoterGraceMs && isFellowVoter(own, other) && compareLogPositions(other, own) > 0;
+}
+
+function isFellowVoter(own: StartFacts['own'], { id, clusterId, voters }: Standing): boolean {
+  return clusterId === own.clusterId && voters.some((voter) => voter.id === id);
 }
 
 /** Finds out that all addresses in `--peers` belong to another cluster. */
