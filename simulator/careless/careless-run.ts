@@ -129,7 +129,9 @@ export class CarelessRun {
   /** @returns the problem that remains after the timeout */
   async #waitUntilLive(client: SimulatedClient): Promise<string | undefined> {
     const hosts = this.#hosts;
-    const isSlow = hosts.cluster.switchedOn.some((name) => hosts.linkOf(name) === 'slow');
+    // A disk must be fast for 30 s before its replicas return.
+    const hasSlowDisk = hosts.cluster.latestImage?.brokers.all().some((broker) => broker.hasSlowDisk);
+    const isSlow = hasSlowDisk || hosts.cluster.switchedOn.some((name) => hosts.linkOf(name) === 'slow');
     const deadline = hosts.nowMs + recoveryTimeoutMs * (isSlow ? 3 : 1);
     for (;;) {
       const problem = findOutage(hosts) ?? (await this.#waitFor(this.#useCluster(client)));

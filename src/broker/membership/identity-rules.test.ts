@@ -46,7 +46,7 @@ test.each([
 });
 
 const three = [1, 2, 3].map(member);
-const log = { clusterId: 'ours', voters: three, isHeld: true, lastEpoch: 5, logEndOffset: 50n };
+const log = { clusterId: 'ours', voters: three, isHeld: true, lastEpoch: 5, logEndOffset: 50n, committed: { epoch: 4, endOffset: 40n } };
 const silent = (id: number, listed: Peer['listed'] = 'former'): Peer => ({
   address: member(id),
   answer: undefined,
@@ -121,6 +121,7 @@ test.each<[string, Partial<Standing>, Partial<Standing>, boolean, RegExp]>([
   ['it has a new disk', { logEndOffset: 0n, lastEpoch: 0 }, {}, true, /^nothing$/],
   ['all have new disks', { logEndOffset: 0n }, { logEndOffset: 0n }, false, /If all disks were lost/],
   ['its voters were replaced', {}, { clusterId: 'theirs' }, true, /another cluster .* \(2, 3\)/],
+  ['its voters have forgotten a committed epoch', {}, { lastEpoch: 3, isHeld: false }, false, /two histories/],
   ['its voters were restored', {}, { lastEpoch: 4 }, true, /two histories/],
 ])('a broker advises a step only with evidence: %s', (_, own, others, lacks, advice) => {
   const responders = [2, 3].map((id) => standing(id, { ...log, ...others }));

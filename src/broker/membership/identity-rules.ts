@@ -158,7 +158,7 @@ function isUnrelated(own: StartFacts['own'], { answer }: Peer): boolean {
  * @param lacks whether the log of this broker lacks records up to this end
  */
 export function explainConflict(
-  own: StartFacts['own'],
+  own: StartFacts['own'] & Pick<Standing, 'committed'>,
   others: readonly Standing[],
   lacks: (end: Standing['committed']) => boolean,
 ): string | undefined {
@@ -169,10 +169,13 @@ export function explainConflict(
   const foreign = [...new Set(voters.filter(({ clusterId }) => clusterId !== null && clusterId !== own.clusterId).map(({ id }) => id))];
   if (foreign.length > 0 && 2 * foreign.length >= own.voters.length)
     return `the cluster has no controller: another cluster runs in place of its voters (${foreign.join(', ')}). Check --peers and DNS. To join that cluster, ${rejoin}`;
-  // In one history, a log has all that was committed before its last epoch, and an only voter has the last epoch.
-  const hasMovedOn = ({ id, committed, voters, isHeld }: Standing) =>
-    lacks(committed) || (!isHeld && voters.length === 1 && voters[0]!.id === id);
-  const fork = voters.find((voter) => voter.clusterId === own.clusterId && voter.lastEpoch < own.lastEpoch && hasMovedOn(voter));
+  const older = voters.filter((voter) => voter.clusterId === own.clusterId && voter.logEndOffset > 0n && voter.lastEpoch < own.lastEpoch);
+  // In one history, a majority has each committed epoch, and a log has all that was committed before its last epoch.
+  const forgetful = new Set(older.filter(({ lastEpoch }) => lastEpoch < own.committed.epoch).map(({ id }) => id));
+  const leadsAlone = ({ id, voters, isHeld }: Standing) => !isHeld && voters.length === 1 && voters[0]!.id === id;
+  const fork = older.find(
+    (voter) => lacks(voter.committed) || leadsAlone(voter) || (!voter.isHeld && 2 * forgetful.size > own.voters.length),
+  );
   return (
     fork &&
     `this broker has no controller: voter ${fork.id} runs from an older copy, so the cluster has two histories. To join that voter, ${rejoin}. To keep the history of this broker, see "Restored voters" in docs/operating/lost-disks.md`
