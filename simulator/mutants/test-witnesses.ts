@@ -12,8 +12,16 @@ export const testWitnesses: Readonly<Record<string, TestWitness>> = {
   'isr-instead-of-maximal-isr': { file: 'simulator/scenarios/in-sync-sets.test.ts', name: 'KAFKA-9672', failsWith: 'P3: ' },
   'fetch-of-any-incarnation': { file: 'simulator/scenarios/in-sync-sets.test.ts', name: 'KAFKA-15221', failsWith: 'P6: ' },
   'truncate-by-one-epoch': { file: 'simulator/scenarios/in-sync-sets.test.ts', name: 'KIP-279', failsWith: 'has ISR' },
-  'cold-start-does-not-wait': { file: 'simulator/scenarios/identity.test.ts', name: 'latest of 3 copies', failsWith: 'AssertionError' },
-  'later-observer-is-ignored': { file: 'simulator/scenarios/identity.test.ts', name: 'latest of 4 copies', failsWith: 'AssertionError' },
+  'cold-start-does-not-wait': {
+    file: 'simulator/scenarios/identity.test.ts',
+    name: 'copies of different ages',
+    failsWith: 'AssertionError',
+  },
+  'later-observer-is-ignored': {
+    file: 'simulator/scenarios/identity.test.ts',
+    name: 'copies of different ages',
+    failsWith: 'AssertionError',
+  },
   'shutdown-does-not-drain': { file: 'simulator/scenarios/identity.test.ts', name: 'clean restarts', failsWith: 'AssertionError' },
   // In a cluster, the handover to a longer log hides this bug.
   'loss-per-broker': {
