@@ -173,8 +173,8 @@ test('clean restarts of a leader under load set no records aside (C3)', async ()
   for (let round = 0; round < 4; round++) {
     const host = cluster.hostNameOf(topic().partitions[0]!.leader)!;
     const target = { leader: { host, port: brokerPort }, topicId: topic().id, partition: 0 };
-    const load = client.clock.every(1, () => void sendRecord(client, target, 'paid'));
-    await cluster.run({ forMs: 30 });
+    const load = client.clock.every(0.25, () => void sendRecord(client, target, 'paid'));
+    await cluster.run({ forMs: 30 + round });
     void cluster.stop(host);
     await until(() => !cluster.isUp(host));
     load.cancel();
