@@ -190,7 +190,9 @@ export class MetadataLoader {
     } catch (error) {
       if (!(error instanceof AssertionError)) throw error;
       const message = `the ${record.name} at offset ${offset} of the metadata log cannot be applied: ${error.message}`;
-      throw new AssertionError({ message });
+      // A restored voter can reuse an epoch, so that this log mixes two histories.
+      const advice = 'If a voter was restored, and the other brokers are ready, move the data directory away, and start with a new one';
+      throw new AssertionError({ message: `${message}. ${advice}` });
     }
   }
 
