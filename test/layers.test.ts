@@ -13,7 +13,7 @@ const layers = [
   ['metadata'],
   ['replication', 'coordinators', 'security', 'schemas', 'bucket'],
   ['client'],
-  ['broker', 'init', 'image', 'migrate'],
+  ['broker', 'init', 'container', 'migrate'],
   ['metrics', 'certificates'],
   ['http'],
   ['embed', 'supervisor'],

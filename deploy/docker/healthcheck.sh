@@ -1,5 +1,5 @@
 #!/bin/sh
-# The health check of the image. The broker writes "ready", or why it is not, to this file every second (src/image/status.ts).
+# The health check of the image. The broker writes "ready", or why it is not, to this file every second (src/container/status.ts).
 file=/dev/shm/kafka-lite-cluster.health
 
 if [ ! -f "$file" ]; then

@@ -87,7 +87,7 @@ export async function readCredentialsIn({ settings, source }: ClientSettings): P
   const user = settings.get('sasl.username');
   const complete = new Map(settings);
   if (user === undefined && !settings.has('sasl.jaas.config') && /^SASL_/i.test(settings.get('security.protocol') ?? '')) {
-    const login = (await import('#image')).readClientLogin(process.env, nodePlatform().disk);
+    const login = (await import('#container')).readClientLogin(process.env, nodePlatform().disk);
     for (const [name, value] of login) complete.set(name, value);
   }
   if (user !== undefined && !settings.has('sasl.password')) {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readContainerSettings } from '#image';
+import { readContainerSettings } from '#container';
 import { memoryDisk } from '#platform';
 import { parseJaasConfig } from '#security';
 import { isolatedHost } from '../host-environment.ts';

@@ -1,4 +1,4 @@
-import type { BrokerStart } from '#image';
+import type { BrokerStart } from '#container';
 import type { Disk } from '#platform';
 import type { HostEnvironment } from '../host-environment.ts';
 import { normalizeListenerNames } from './listeners.ts';
@@ -6,7 +6,7 @@ import { type BrokerFlags, replaceOldAuthorizer } from './options.ts';
 import { readSecurityFlags } from './security-choice.ts';
 import { readSettings } from './settings.ts';
 
-/** Tells image/ which flags `broker` has. The conventions of other images only fill in what the flags leave open. */
+/** Tells container/ which flags `broker` has. The conventions of other images only fill in what the flags leave open. */
 export function brokerStartOf(flags: BrokerFlags, { environment, hostName }: HostEnvironment, disk: Disk): BrokerStart {
   return {
     environment,

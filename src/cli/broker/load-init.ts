@@ -1,4 +1,4 @@
-import type { EnvironmentSettings } from '#image';
+import type { EnvironmentSettings } from '#container';
 import type { Description } from '#init';
 import type { Disk } from '#platform';
 import { CliError } from '../cli-error.ts';

@@ -1,5 +1,5 @@
 import { type MoreListener, rolesOf } from '#broker';
-import type { EnvironmentSettings } from '#image';
+import type { EnvironmentSettings } from '#container';
 import { type ConfigTexts, readConfig } from '#metadata';
 import { splitList } from '#notation';
 import { type Address, type Disk, formatAddress, isLoopback, type LogLevel, logLevels, wildcardAddresses } from '#platform';

@@ -124,7 +124,7 @@ export async function runBroker(
             background(rememberBucket(bucket, settings.directory, platform.disk), logger, 'save the location of the bucket', 'debug');
           if (isContainer() && supervisor === undefined) {
             const announce = asJson ? printNotice : (line: string) => print(`${line}\n`);
-            const { reportStatus } = await import('#image');
+            const { reportStatus } = await import('#container');
             void reportStatus(nodePlatform(), broker.status, { id: settings.id, address: localAddressOf(settings) }, announce);
           }
           // Scripts send requests as soon as they see the "running" line, so wait until the broker is ready. Wait only 1.5 s, because the

@@ -7,7 +7,7 @@ import {
   prepareCertificate,
   updateClientSettings,
 } from '#certificates';
-import type { EnvironmentSettings } from '#image';
+import type { EnvironmentSettings } from '#container';
 import type { ConfigTexts } from '#metadata';
 import { parseProperties, splitList } from '#notation';
 import { type Disk, formatAddress, type Platform, wildcardAddresses } from '#platform';

@@ -1,4 +1,4 @@
-import type { EnvironmentSettings, MergedSettings } from '#image';
+import type { EnvironmentSettings, MergedSettings } from '#container';
 import type { ConfigTexts } from '#metadata';
 import { decodeText, parseProperties, parseSetting } from '#notation';
 import { type Disk, DiskError } from '#platform';
@@ -20,7 +20,7 @@ export async function loadEnvironment(
 ): Promise<EnvironmentSettings> {
   if (configFlags.length > 0) (await import('./config-flags.ts')).checkConfigFlags(configFlags);
   if (!Object.keys(environment).some((name) => name.startsWith('KAFKA_') || name === 'CLUSTER_ID')) return emptyEnvironment;
-  return (await import('#image')).readEnvironment(environment);
+  return (await import('#container')).readEnvironment(environment);
 }
 
 /**

@@ -21,7 +21,7 @@ export async function startBrokerCommand(flags: BrokerFlags & { json?: boolean }
   const { variables, lateRefusal, leave } =
     flags.supervised || (plain === emptyEnvironment && flags.properties === undefined)
       ? { variables: plain, lateRefusal: undefined, leave: undefined }
-      : await (await import('#image')).loadContainerSettings(brokerStartOf(flags, host, platform.disk), platform);
+      : await (await import('#container')).loadContainerSettings(brokerStartOf(flags, host, platform.disk), platform);
   const size = () => estimateClusterSize(flags, platform.disk, variables, host);
   const { init, environment } = await loadInit(flags.init, variables, { disk: platform.disk, environment: host.environment, size });
   const { settings, certificates } = await loadBrokerSettings(flags, platform, environment, host);

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path/posix';
-import { readContainerSettings } from '#image';
+import { readContainerSettings } from '#container';
 import { memoryDisk, nodePlatform, UserError } from '#platform';
 import { isolatedHost } from '../host-environment.ts';
 import { brokerStartOf } from './container.ts';

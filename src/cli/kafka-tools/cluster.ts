@@ -1,5 +1,5 @@
 import { type Cluster, describeBrokers, listAllGroups, type Quorum, readQuorum } from '#client';
-import { readBrokerAddress, saveBrokerAddress } from '#image';
+import { readBrokerAddress, saveBrokerAddress } from '#container';
 import { ascending } from '#notation';
 import { formatAddress, nodePlatform } from '#platform';
 import { apiByKey, zeroUuid } from '#protocol';

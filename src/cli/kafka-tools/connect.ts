@@ -1,5 +1,5 @@
 import { type Cluster, readMetadata } from '#client';
-import { readBrokerAddress } from '#image';
+import { readBrokerAddress } from '#container';
 import { pluralize } from '#notation';
 import { backoffs, nodePlatform, retry } from '#platform';
 import { CliError } from '../cli-error.ts';

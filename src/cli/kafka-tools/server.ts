@@ -1,4 +1,4 @@
-import { saveFormattedUsers } from '#image';
+import { saveFormattedUsers } from '#container';
 import { nodePlatform } from '#platform';
 import { print, printNotice } from '../print.ts';
 import { parsePairs, splitList, type Tool, UnsupportedError } from './tool.ts';

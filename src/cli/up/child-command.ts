@@ -1,7 +1,7 @@
 import { type ChildProcess, spawnSync } from 'node:child_process';
 import { constants } from 'node:os';
 import { spawn } from 'cross-spawn';
-import { clientEnvironment } from '#image';
+import { clientEnvironment } from '#container';
 import { findProgram } from '#platform';
 import { CliError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';

@@ -1,4 +1,4 @@
-import type { EnvironmentSettings } from '#image';
+import type { EnvironmentSettings } from '#container';
 import { type Disk, loopbackHosts, maxPort } from '#platform';
 import type { SecurityFiles } from '#security';
 import { heapLimitEnvironment, type PlannedBroker } from '#supervisor';
