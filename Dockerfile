@@ -11,7 +11,7 @@ RUN npm run prepack
 
 # The same base as above, so that the native modules fit its C library. Start scripts and health checks of Compose files need bash, nc and curl.
 FROM node:24-bookworm-slim
-RUN apt-get update && apt-get install -y --no-install-recommends netcat-openbsd curl && rm -rf /var/lib/apt/lists/*
+RUN apt-get update && apt-get install -y --no-install-recommends netcat-openbsd curl tini && rm -rf /var/lib/apt/lists/*
 # The broker needs neither npm nor yarn.
 RUN rm -rf /usr/local/lib/node_modules /opt/yarn* /usr/local/bin/npm /usr/local/bin/npx /usr/local/bin/yarn*
 COPY --from=build /build/node_modules/@node-rs /opt/kafka-lite-cluster/node_modules/@node-rs
@@ -29,5 +29,6 @@ VOLUME /data
 EXPOSE 9092
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=5s --timeout=3s --start-period=30s --retries=3 CMD ["/opt/kafka-lite-cluster/docker/healthcheck.sh"]
-ENTRYPOINT ["/opt/kafka-lite-cluster/docker/entrypoint.sh"]
+# Linux drops the signals that process 1 does not handle, so a broker in that place would miss an early `docker stop`.
+ENTRYPOINT ["tini", "-s", "--", "/opt/kafka-lite-cluster/docker/entrypoint.sh"]
 CMD ["broker"]

@@ -13,8 +13,8 @@ x-confined: &confined
 
 x-broker: &broker
   <<: *confined
+  # Each service gets its own tag. Concurrent builds of one tag fail in containerd's image store.
   build: .
-  image: kafka-lite-cluster
   tmpfs: ['/tmp']
   # On shutdown, a broker first transfers its leaderships.
   stop_grace_period: 30s

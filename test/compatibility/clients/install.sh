@@ -88,6 +88,7 @@ install_debian_programs_and_jars() {
   debian_package chromium "${CHROMIUM:-chromium}"
   [ "$(uname)" != Linux ] || debian_package iproute2 ip
   [ "$(uname)" != Linux ] || debian_package nftables nft
+  [ "$(uname)" != Linux ] || debian_package tini tini
   [ "$(uname)" != Linux ] || debian_package wine wine --no-install-recommends wine64
 
   install_jars mirror-maker "MirrorMaker 2's jars"
