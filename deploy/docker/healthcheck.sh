@@ -1,13 +1,14 @@
 #!/bin/sh
-# The health check of the image. The broker writes "ready", or why it is not, to this file every second (src/container/status.ts).
-file=/dev/shm/kafka-lite-cluster.health
+# The health check of the image. Each broker writes "ready", or why it is not, to its file every second (src/container/status.ts).
+fail() {
+  echo "$1"
+  exit 1
+}
 
-if [ ! -f "$file" ]; then
-  status='no broker has started in this container'
-elif [ $(($(date +%s) - $(stat -c %Y "$file"))) -gt 10 ]; then
-  status='the broker has not reported its state for 10 s'
-else
-  status=$(cat "$file")
-fi
-echo "$status"
-[ "$status" = ready ]
+for file in /dev/shm/kafka-lite-cluster.health.*[0-9]; do
+  [ -f "$file" ] || fail 'no broker has started in this container'
+  [ $(($(date +%s) - $(stat -c %Y "$file"))) -le 10 ] || fail "broker ${file##*.} has not reported its state for 10 s"
+  read -r status < "$file"
+  [ "$status" = ready ] || fail "broker ${file##*.}: $status"
+done
+echo ready

@@ -112,9 +112,7 @@ export class Hosts {
   /** Whether /readyz would respond with 200. */
   isReady(name: string): boolean {
     const status = this.cluster.broker(name)?.status;
-    return (
-      status?.readiness().ready === true && status.explainIsolation() === undefined && status.catchUp.explainUnlessStuck() === undefined
-    );
+    return status !== undefined && status.findProbeFailure() === undefined;
   }
 
   #applyLink(from: string, to: string): void {

@@ -62,7 +62,7 @@ export function createHttpBackend({
       addressOf: advertised.addressOf,
       hasController: () => status.hasController,
       health: () => status.health(),
-      explainIsolation: () => status.explainIsolation(),
+      findProbeFailure: () => status.findProbeFailure(),
       catchUp: status.catchUp,
       findStopObstacles: () => safeToStop.findObstacles(),
       replicaStatus(topic: string, index: number) {

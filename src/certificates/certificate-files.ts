@@ -35,6 +35,8 @@ export interface CertifiedBroker {
   /** Undefined for the port that the broker listens on. */
   readonly advertisedPort: number | undefined;
   readonly properties: ReadonlyMap<string, string>;
+  /** The hosts in its settings. A certificate may lack the other addresses of the machine, which change with each container. */
+  readonly namedHosts: readonly string[];
 }
 
 /** Keeps the certificate of a running broker valid, and prepares a new cluster for its first clients. */
@@ -103,10 +105,10 @@ export class BrokerCertificateFiles {
   async #keepRenewed(broker: Broker, { clock, log }: Platform): Promise<void> {
     for (let warnedAt = Number.NEGATIVE_INFINITY; ; await sleep(clock, renewalCheckIntervalMs)) {
       try {
-        const reason = this.#certificates.explainRenewal();
-        if (reason === undefined || !(await broker.whenReady(renewalCheckIntervalMs))) continue;
+        if (this.#certificates.explainRenewal() === undefined || !(await broker.whenReady(renewalCheckIntervalMs))) continue;
         if (await this.#certificates.renew((authorityId, request) => askBrokers(broker, authorityId, request))) continue;
-        if (clock.now() - warnedAt < renewalWarningIntervalMs) continue;
+        const reason = this.#files.explainRenewal(this.#settings.id, this.#settings.namedHosts);
+        if (reason === undefined || clock.now() - warnedAt < renewalWarningIntervalMs) continue;
         warnedAt = clock.now();
         log.warn(
           {},

@@ -3,7 +3,7 @@ import { type Disk, DiskError, nodePlatform } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ClientCredentials } from '#security';
 import { CliError } from './cli-error.ts';
-import { defaultDataDirectory } from './data-directories.ts';
+import { listDefaultDirectories } from './data-directories.ts';
 import { exitCodes } from './exit-codes.ts';
 import { promptPassword } from './prompt-password.ts';
 
@@ -125,8 +125,7 @@ export function secureBrokerHint(disk: Disk): string {
 
 function findAdminSettings(disk: Disk): string | undefined {
   try {
-    if (disk.stat(defaultDataDirectory) === undefined) return undefined;
-    const files = disk.list(defaultDataDirectory).map((id) => `${defaultDataDirectory}/${id}/security/client.properties`);
+    const files = listDefaultDirectories(disk).map((directory) => `${directory}/security/client.properties`);
     return files.find((path) => disk.stat(path) !== undefined);
   } catch (error) {
     // The data may belong to another user. The caller reports a more important error.

@@ -1,5 +1,7 @@
+import { readBrokerRoute, runsInImage } from '#container/status.ts';
 import { nodePlatform, programVersion, silentLogger } from '#platform';
 import { BrokerClient, type ClientSecurity } from '#transport';
+import { connectToSelfDirectly } from './broker/advertised-host.ts';
 
 /** Creates the client with which a command connects to brokers. */
 export function createCommandClient({
@@ -7,9 +9,10 @@ export function createCommandClient({
   sasl,
   usesPrivateApis,
 }: ClientSecurity & { usesPrivateApis?: boolean | undefined }): BrokerClient {
-  const { network, clock } = nodePlatform({ log: silentLogger });
+  const { network, clock, disk } = nodePlatform({ log: silentLogger });
+  const route = runsInImage(process.env) ? readBrokerRoute(disk) : undefined;
   return new BrokerClient({
-    network,
+    network: route === undefined ? network : connectToSelfDirectly(network, route.advertised, route.listener),
     clock,
     log: silentLogger,
     clientId: 'kafka-lite-cluster',

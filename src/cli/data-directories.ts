@@ -1,9 +1,26 @@
+import { findDataDirectory } from '#container/data-directory.ts';
+import { runsInImage } from '#container/status.ts';
 import type { Disk } from '#platform';
 import { explainUnfinishedRestore } from '#storage/format/restore-marker.ts';
 import { parseInteger } from './addresses.ts';
 import { UsageError } from './cli-error.ts';
 
-export const defaultDataDirectory = './kafka-lite-data';
+/** The default of --data for a cluster. In the image, it is the volume. */
+export function defaultDataDirectory(disk: Disk): string {
+  return runsInImage(process.env) ? findDataDirectory(disk, process.env) : './kafka-lite-data';
+}
+
+/** The default of --data for one broker. In the image, that broker has the whole volume. */
+export function defaultBrokerDirectory(disk: Disk, id: number | string): string {
+  return runsInImage(process.env) ? defaultDataDirectory(disk) : `${defaultDataDirectory(disk)}/${id}`;
+}
+
+/** The directories that may belong to brokers without --data. */
+export function listDefaultDirectories(disk: Disk): string[] {
+  const parent = defaultDataDirectory(disk);
+  if (disk.stat(parent)?.kind !== 'directory') return [];
+  return runsInImage(process.env) && hasBrokerData(disk, parent) ? [parent] : disk.list(parent).map((name) => `${parent}/${name}`);
+}
 
 /** The highest --count of `up` and `restore`. */
 export const maxBrokers = 100;
@@ -34,13 +51,19 @@ export function checkBrokerDirectory(disk: Disk, directory: string, id: number):
   if (hasBrokerData(disk, directory)) return;
   const ids = idsWithData(disk, directory);
   if (ids.length === 0) return;
-  throw new UsageError('--data', directory, `contains the data of ${nameBrokers(ids)} in subdirectories`, `Use --data=${directory}/${id}`);
+  const advice = runsInImage(process.env)
+    ? `Use the command \`up --count=${ids.at(-1)}\`, or another volume`
+    : `Use --data=${directory}/${id}`;
+  throw new UsageError('--data', directory, `contains the data of ${nameBrokers(ids)} in subdirectories`, advice);
 }
 
 /** Rejects the directory of one broker as --data of `up`, which would start an empty cluster there. @throws UsageError */
 export function checkClusterDirectory(disk: Disk, directory: string): void {
   if (!hasBrokerData(disk, directory) && !hasUnfinishedRestore(disk, directory)) return;
-  throw new UsageError('--data', directory, 'contains the data of a single broker', 'Use its parent directory, or another directory');
+  const advice = runsInImage(process.env)
+    ? 'Use the command `broker`, or another volume'
+    : 'Use its parent directory, or another directory';
+  throw new UsageError('--data', directory, 'contains the data of a single broker', advice);
 }
 
 export function nameBrokers(ids: readonly number[]): string {

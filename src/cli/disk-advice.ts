@@ -1,4 +1,6 @@
-import { DiskError } from '#platform';
+import { listMountPoints } from '#container/data-directory.ts';
+import { runsInImage } from '#container/status.ts';
+import { DiskError, nodePlatform } from '#platform';
 
 const permissionAdvice = 'Correct the permissions, or run the command as a user who has access.';
 const adviceByErrorCode: Readonly<Record<string, string>> = {
@@ -10,11 +12,21 @@ const adviceByErrorCode: Readonly<Record<string, string>> = {
 
 /** Returns the message of an error as a sentence. Adds the fix for a DiskError, unless its message says enough. */
 export function withDiskAdvice(error: Error): string {
-  const advice = adviseOnDiskError(error);
+  const advice = adviseOnVolume(error) ?? adviseOnDiskError(error);
   return `${error.message.replace(/\.?$/, '.')}${advice === undefined ? '' : ` ${advice}`}`;
 }
 
 /** The fix for a DiskError, by its code. Undefined for other codes and other errors. */
 export function adviseOnDiskError(error: Error): string | undefined {
   return error instanceof DiskError ? adviceByErrorCode[error.code] : undefined;
+}
+
+/** Docker creates the directory of a new bind mount for root, and nobody sees which user runs in a container. */
+function adviseOnVolume(error: Error): string | undefined {
+  if (!(error instanceof DiskError && error.code === 'EACCES' && runsInImage(process.env))) return undefined;
+  const mounts = listMountPoints(nodePlatform().disk).filter((path) => `${error.path}/`.startsWith(`${path}/`));
+  const [mount] = mounts.sort((a, b) => b.length - a.length);
+  const user = `This container runs as uid ${process.getuid!()}.`;
+  if (mount === undefined) return `${user} Keep the data in the volume /data.`;
+  return `${user} On the host, give it the directory that is mounted at ${mount}: sudo chown -R ${process.getuid!()}:${process.getgid!()} DIRECTORY`;
 }

@@ -1,18 +1,34 @@
+import { splitList } from '#notation';
+import { type Disk, type Environment, readTextIfExists } from '#platform';
 import type { SetUp } from './set-up.ts';
 
 const ownDirectory = '/data';
 /** The data directories of the images of Confluent and Apache Kafka, Bitnami and wurstmeister, and the defaults of Kafka itself. */
 const otherDirectories = ['/var/lib/kafka/data', '/bitnami/kafka/data', '/tmp/kraft-combined-logs', '/tmp/kafka-logs', '/kafka/kafka-logs'];
 
-/** Puts the data on the volume that the user has mounted for another image. Existing data in /data stays in use. */
+/** The data directory of all commands in the image. A variable wins over the volumes. */
+export function findDataDirectory(disk: Disk, environment: Environment): string {
+  const configured = ['KAFKA_LOG_DIRS', 'KAFKA_CFG_LOG_DIRS', 'KAFKA_LOG_DIR', 'KAFKA_CFG_LOG_DIR'].flatMap((name) =>
+    splitList(environment[name]),
+  );
+  return configured[0] ?? findVolume(disk);
+}
+
 export function fillDataDirectory(setUp: SetUp): void {
-  if (setUp.get('log.dir') !== undefined) return;
-  const mountPoints = (setUp.read('/proc/self/mountinfo') ?? '').split('\n').map((line) => line.split(' ')[4]);
+  if (setUp.get('log.dir') === undefined) setUp.fill('log.dirs', findVolume(setUp.disk), 'the default of the image');
+}
+
+/** Prefers a volume that the user has mounted for another image. Existing data of `broker` or `up` in /data stays in use. */
+function findVolume(disk: Disk): string {
   // A mount at /tmp is for temporary files.
-  const volumes = mountPoints.filter((path) => path !== undefined && path !== '/tmp');
+  const volumes = listMountPoints(disk).filter((path) => path !== '/tmp');
   const mounted = otherDirectories.filter((directory) => volumes.some((path) => `${directory}/`.startsWith(`${path}/`)));
-  const used = [...mounted, ownDirectory].find((directory) => setUp.disk.stat(`${directory}/meta.properties`) !== undefined);
-  setUp.fill('log.dirs', used ?? mounted[0] ?? ownDirectory, 'the default of the image');
+  const hasData = (directory: string) => ['', '/1'].some((broker) => disk.stat(`${directory}${broker}/meta.properties`) !== undefined);
+  return (mounted.length > 0 && [...mounted, ownDirectory].find(hasData)) || (mounted[0] ?? ownDirectory);
+}
+
+export function listMountPoints(disk: Disk): string[] {
+  return (readTextIfExists(disk, '/proc/self/mountinfo') ?? '').split('\n').flatMap((line) => line.split(' ')[4] ?? []);
 }
 
 /** Refuses a directory that Apache Kafka has written, unless `adopt` has prepared it. The broker would change it for good. */

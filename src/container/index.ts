@@ -5,4 +5,4 @@ export { loadContainerSettings } from './load.ts';
 export { readClientLogin } from './logins.ts';
 export type { MergedSettings } from './set-up.ts';
 export { type BrokerStart, readContainerSettings } from './settings.ts';
-export { readBrokerAddress, reportStatus, saveBrokerAddress, saveFormattedUsers } from './status.ts';
+export { readBrokerAddress, saveBrokerAddress, saveFormattedUsers } from './status.ts';

@@ -8,7 +8,7 @@ import { fillListeners, fillNodeId, refuseCommands, warnAboutLocalAddress } from
 import { type EnvironmentSettings, readEnvironment } from './environment.ts';
 import { fillLogins, jaasFilePattern } from './logins.ts';
 import { type MergedSettings, SetUp } from './set-up.ts';
-import { readFormattedUsers } from './status.ts';
+import { readFormattedUsers, runsInImage } from './status.ts';
 import { checkZooKeeperBroker, type ZooKeeperBroker } from './zookeeper.ts';
 
 /** The directories in which other images look for a server.properties of the user. */
@@ -51,7 +51,7 @@ export interface ContainerSettings {
  */
 export function readContainerSettings(start: BrokerStart, disk: Disk): ContainerSettings {
   const { environment, hostName, secure, insecure } = start;
-  const isContainer = environment['KAFKA_LITE_CONTAINER'] === 'true';
+  const isContainer = runsInImage(environment);
   const own = readOwnSettings(environment, disk, isContainer && !start.hasPropertiesFile, isContainer);
   const setUp = new SetUp(start.merge(own), environment, disk);
   const joins = start.joins || setUp.variable('KAFKA_LITE_JOIN') !== undefined;

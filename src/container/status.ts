@@ -1,55 +1,86 @@
-import { type Disk, ignoreError, type Platform, readTextIfExists, sleep } from '#platform';
+import { type Address, type Disk, type Environment, ignoreError, type Platform, readTextIfExists, sleep } from '#platform';
 
 /** Files in /dev/shm are writable in a read-only container, and disappear when it restarts. deploy/docker/healthcheck.sh reads the first. */
-const healthFile = '/dev/shm/kafka-lite-cluster.health';
+const healthFileOf = (id: number) => `/dev/shm/kafka-lite-cluster.health.${id}`;
 const addressFile = '/dev/shm/kafka-lite-cluster.address';
 const usersFile = '/dev/shm/kafka-lite-cluster.users';
 
 const healthIntervalMs = 1_000;
 const startIntervalMs = 50;
 
-/** The part of a broker that knows whether it can serve requests. */
-interface Readiness {
-  readiness(): { ready: boolean; why: string };
-  readonly catchUp: { explainUnlessStuck(): string | undefined };
+/** Whether this process runs in our image. */
+export function runsInImage(environment: Environment): boolean {
+  return environment['KAFKA_LITE_CONTAINER'] === 'true';
+}
+
+/** Lets the health check wait for the brokers of `up`, which start one after another. */
+export async function expectBrokers(disk: Disk, ids: readonly number[]): Promise<void> {
+  await Promise.all(ids.map((id) => saveHealth(disk, id, 'it has not started yet')));
+}
+
+/** Whether {@link expectBrokers} has named this broker. */
+export function isExpected(disk: Disk, id: number): boolean {
+  return disk.stat(healthFileOf(id)) !== undefined;
 }
 
 /**
- * Tells the rest of the container about its broker, until the process ends. The health check reads a file, because a listener may require a
- * login or a client certificate. The broker rewrites the file every second, so the check also notices a broker that hangs.
- * @param announce gets the line that Testcontainers waits for, once the broker is ready
+ * Tells the health check about a broker, until the process ends. The check reads a file, because a listener may require a login or a client
+ * certificate. The broker rewrites the file every second, so the check also notices a broker that hangs.
+ * @param findFailure the rule of /readyz
+ * @param announce gets the line that Testcontainers waits for, once the broker serves requests
  */
-export async function reportStatus(
-  platform: Pick<Platform, 'clock' | 'disk'>,
-  broker: Readiness,
-  { id, address }: { id: number; address: string },
+export async function reportHealth(
+  { clock, disk }: Pick<Platform, 'clock' | 'disk'>,
+  id: number,
+  findFailure: () => Promise<{ status: string; why: string } | undefined>,
   announce: (line: string) => void,
 ): Promise<never> {
-  await saveBrokerAddress(platform, address);
   let isAnnounced = false;
   for (;;) {
-    const { ready, why } = broker.readiness();
-    // The rule of /readyz: an orchestrator replaces the next container only when this broker is back in the ISRs.
-    const health = ready ? (broker.catchUp.explainUnlessStuck() ?? 'ready') : why;
-    await platform.disk.replace(healthFile, Buffer.from(`${health}\n`)).catch(ignoreError);
-    if (ready && !isAnnounced) {
+    const failure = await findFailure();
+    await saveHealth(disk, id, failure?.why ?? 'ready');
+    if (failure?.status !== 'not-ready' && !isAnnounced) {
       isAnnounced = true;
       announce(
         `Ready. In Kafka's words: [KafkaServer id=${id}] started (kafka.server.KafkaServer), Transitioning from RECOVERY to RUNNING, Kafka Server started`,
       );
     }
-    await sleep(platform.clock, isAnnounced ? healthIntervalMs : startIntervalMs);
+    await sleep(clock, isAnnounced ? healthIntervalMs : startIntervalMs);
   }
 }
 
-/** Remembers the broker that this container works with, for tools that name only ZooKeeper. */
-export async function saveBrokerAddress({ disk }: Pick<Platform, 'disk'>, address: string): Promise<void> {
-  await disk.replace(addressFile, Buffer.from(address)).catch(ignoreError);
+function saveHealth(disk: Disk, id: number, health: string): Promise<void> {
+  return disk.replace(healthFileOf(id), Buffer.from(`${health}\n`)).catch(ignoreError);
+}
+
+/** How the commands in a container reach its brokers. */
+interface Contact {
+  readonly bootstrapServers: string;
+  /** A published port works only outside the container, so commands connect to the listener instead. */
+  readonly route?: { readonly advertised: Address; readonly listener: Address };
+}
+
+/** Remembers the brokers that this container works with, for commands without an address, and tools that name only ZooKeeper. */
+export async function saveBrokerAddress(
+  { disk }: Pick<Platform, 'disk'>,
+  bootstrapServers: string,
+  route?: Contact['route'],
+): Promise<void> {
+  await disk.replace(addressFile, Buffer.from(JSON.stringify({ bootstrapServers, route }))).catch(ignoreError);
 }
 
 /** Returns the address of {@link saveBrokerAddress}, if there is one. */
 export function readBrokerAddress(disk: Disk): string | undefined {
-  return readTextIfExists(disk, addressFile);
+  return readContact(disk).bootstrapServers;
+}
+
+/** Returns the route of {@link saveBrokerAddress}, if there is one. */
+export function readBrokerRoute(disk: Disk): Contact['route'] {
+  return readContact(disk).route;
+}
+
+function readContact(disk: Disk): Partial<Contact> {
+  return JSON.parse(readTextIfExists(disk, addressFile) ?? '{}');
 }
 
 /** Leaves passwords by user name for the broker that starts next in this container. */

@@ -68,14 +68,12 @@ export interface BrokerInfo {
   /** Whether the cluster has an active controller, as far as this broker knows. */
   hasController(): boolean;
   health(): BrokerHealth;
-  /** Why clients should use another broker, although this one is ready. Undefined unless it is cut off from the others. */
-  explainIsolation(): string | undefined;
+  /** Why /readyz fails, and the `status` in its response; undefined if it passes. */
+  findProbeFailure(): { status: string; why: string } | undefined;
   /** The first catch-up of this broker after its start. */
   readonly catchUp: {
     /** Why the catch-up is not complete; undefined if it is. */
     explain(): string | undefined;
-    /** The same, but also undefined if the catch-up has stopped making progress. */
-    explainUnlessStuck(): string | undefined;
   };
   /** The reasons why a stop of this broker would block writes. Only `partitions` contains topic names. */
   findStopObstacles(): Promise<readonly { reason: string; partitions: readonly string[]; isPermanent: boolean }[]>;

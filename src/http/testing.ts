@@ -125,9 +125,9 @@ export class FakeBackend implements HttpBackend, Cluster {
     rightsOf: () => this.caller,
     addressOf: (id) => this.metadata.brokers.get(id)?.endpoints[0],
     hasController: () => this.hasController,
-    explainIsolation: () => undefined,
+    findProbeFailure: () => (this.lag === undefined || this.isCatchUpStuck ? undefined : { status: 'catching-up', why: this.lag }),
     health: () => this.missing,
-    catchUp: { explain: () => this.lag, explainUnlessStuck: () => (this.isCatchUpStuck ? undefined : this.lag) },
+    catchUp: { explain: () => this.lag },
     findStopObstacles: async () => this.stopObstacles,
     replicaStatus: () => ({ minInsyncReplicas: this.minInsync, replaced: this.brokersWithNewDirectory, corrupt: [] }),
   } satisfies Partial<BrokerInfo> as unknown as BrokerInfo | undefined;

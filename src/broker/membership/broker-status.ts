@@ -104,6 +104,17 @@ export class BrokerStatus {
     return `this broker is cut off from the other brokers, or they are down; ${this.#noControllerReason}`;
   }
 
+  /** Why /readyz and the health check of a container fail; undefined if they pass. */
+  findProbeFailure(): { status: 'not-ready' | 'isolated' | 'catching-up'; why: string } | undefined {
+    const { ready, why } = this.readiness();
+    if (!ready) return { status: 'not-ready', why };
+    const isolation = this.explainIsolation();
+    if (isolation !== undefined) return { status: 'isolated', why: isolation };
+    // An orchestrator must replace the next broker only when this one is back in the ISRs.
+    const lag = this.catchUp.explainUnlessStuck();
+    return lag === undefined ? undefined : { status: 'catching-up', why: lag };
+  }
+
   /** Whether enough new brokers have met to found a cluster, and only wait a little for silent addresses. */
   get #isAboutToFound(): boolean {
     const { raft, brokerCount } = this.#options;

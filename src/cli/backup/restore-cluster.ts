@@ -6,7 +6,13 @@ import { nodePlatform } from '#platform';
 import { parseInteger } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type BucketFlags, openBucket } from '../common/bucket-flags.ts';
-import { checkBrokerDirectory, checkClusterDirectory, defaultDataDirectory, maxBrokers } from '../data-directories.ts';
+import {
+  checkBrokerDirectory,
+  checkClusterDirectory,
+  defaultBrokerDirectory,
+  defaultDataDirectory,
+  maxBrokers,
+} from '../data-directories.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { printExplanation, printJson } from '../print.ts';
 import { quoteForShell } from '../quote-for-shell.ts';
@@ -39,7 +45,7 @@ export async function restoreCluster(flags: RestoreFlags): Promise<ExitCode> {
   const id = readNumber('--id', flags.id, count);
   const replicationFactor = readNumber('--replication-factor', flags.replicationFactor, count);
   if (flags.clusterId !== undefined && id === undefined) throw new UsageError('--cluster-id', flags.clusterId, 'needs --id');
-  const data = flags.data ?? (id === undefined ? defaultDataDirectory : `${defaultDataDirectory}/${id}`);
+  const data = flags.data ?? (id === undefined ? defaultDataDirectory(disk) : defaultBrokerDirectory(disk, id));
   if (id === undefined) checkClusterDirectory(disk, data);
   else checkBrokerDirectory(disk, data, id);
   const targets =

@@ -69,7 +69,7 @@ export function acceptInvitation(
 ): Promise<SecurityFiles> {
   if (invitation.isInArguments)
     printNotice('note: other users of this machine can see the value of --join. Use --join alone, or --join=FILE.');
-  return joinCluster(invitation, { ...options, parentDirectory: defaultDataDirectory }, platform);
+  return joinCluster(invitation, { ...options, parentDirectory: defaultDataDirectory(platform.disk) }, platform);
 }
 
 /**

@@ -5,7 +5,7 @@ import { splitList } from '#notation';
 import { type Address, type Disk, formatAddress, isLoopback, type LogLevel, logLevels, wildcardAddresses } from '#platform';
 import { parseAddress, parseNodeId, parsePeers } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
-import { checkBrokerDirectory, defaultDataDirectory, hasBrokerData } from '../data-directories.ts';
+import { checkBrokerDirectory, defaultBrokerDirectory, hasBrokerData } from '../data-directories.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { type HostEnvironment, isolatedHost } from '../host-environment.ts';
 import type { SharedBrokerFlags } from './flags.ts';
@@ -94,7 +94,8 @@ export function readBrokerFlags(
   if (flags.memory && flags.data !== undefined) {
     throw new UsageError('--data', flags.data, 'cannot be combined with --memory', 'Remove one of the two');
   }
-  if (flags.data !== undefined) checkBrokerDirectory(disk, flags.data, id);
+  const directory = flags.memory ? undefined : (flags.data ?? readDataDirectory(settings, disk) ?? defaultBrokerDirectory(disk, id));
+  if (directory !== undefined) checkBrokerDirectory(disk, directory, id);
   const expectsBrokers = flags.admitsBrokers || readConfig('broker', settings, 'controller.quorum.auto.join.enable') || !isBroker;
   const defaultHost = advertised === undefined ? defaultAdvertisedHost(hosts, peers, machine, expectsBrokers) : undefined;
   if (defaultHost?.note !== undefined) notes.push(defaultHost.note);
@@ -106,7 +107,7 @@ export function readBrokerFlags(
     id,
     port,
     peers,
-    directory: flags.memory ? undefined : (flags.data ?? readDataDirectory(settings, disk) ?? `${defaultDataDirectory}/${id}`),
+    directory,
     hosts,
     listenerName,
     advertisedHost: advertised?.host ?? defaultHost!.host,

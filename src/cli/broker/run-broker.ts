@@ -2,6 +2,7 @@ import { hostname } from 'node:os';
 import { Broker, type BucketOptions, RejoinError, rolesOf } from '#broker';
 import { BucketError } from '#bucket';
 import type { BrokerCertificateFiles } from '#certificates';
+import { isExpected, reportHealth, runsInImage, saveBrokerAddress } from '#container/status.ts';
 import { createHttpListener } from '#http';
 import type { Description } from '#init';
 import { saveSettings } from '#migrate/graduate/saved-settings.ts';
@@ -10,6 +11,7 @@ import {
   createLeveledLogger,
   DiskError,
   formatAddress,
+  ignoreError,
   isError,
   type Logger,
   limitHeapGrowth,
@@ -122,11 +124,6 @@ export async function runBroker(
             );
           if (settings.directory !== undefined && bucket !== undefined)
             background(rememberBucket(bucket, settings.directory, platform.disk), logger, 'save the location of the bucket', 'debug');
-          if (isContainer() && supervisor === undefined) {
-            const announce = asJson ? printNotice : (line: string) => print(`${line}\n`);
-            const { reportStatus } = await import('#container');
-            void reportStatus(nodePlatform(), broker.status, { id: settings.id, address: localAddressOf(settings) }, announce);
-          }
           // Scripts send requests as soon as they see the "running" line, so wait until the broker is ready. Wait only 1.5 s, because the
           // other brokers may start later.
           let ready = init === undefined && (await broker.whenReady(readinessTimeoutMs));
@@ -153,6 +150,8 @@ export async function runBroker(
         (error: unknown) => reject(asCliError(error, settings)),
       );
     serve(starting);
+    // `serve` reports a failed start.
+    if (runsInImage(process.env)) reportToContainer(settings, () => starting, asJson).catch(ignoreError);
   });
   return Promise.race([ending, unhandled.promise]).finally(() => {
     process.off('unhandledRejection', onRejection);
@@ -224,7 +223,7 @@ function startBroker(
         backend,
         clock: platform.clock,
         log: platform.log.child({ part: 'http' }),
-        access: { ...httpAccessOf(settings, hostname(), isContainer()), defaultTicketSecret: () => certificates?.ticketSecret },
+        access: { ...httpAccessOf(settings, hostname(), runsInImage(process.env)), defaultTicketSecret: () => certificates?.ticketSecret },
         ...(supervisor !== undefined && { controls: supervisor, gate: () => supervisor.network.waitUntilReachable() }),
       }),
     onFatal,
@@ -266,13 +265,29 @@ function errorMessage(error: unknown): string {
   return isError(error) ? error.message : String(error);
 }
 
-function isContainer(): boolean {
-  return process.env['KAFKA_LITE_CONTAINER'] === 'true';
+/**
+ * Tells the health check and the commands of this container about its broker. For a supervised broker, `up` saves the address.
+ * @param current returns the latest run, because a broker restarts to join a cluster that has claimed it
+ */
+async function reportToContainer(settings: BrokerSettings, current: () => Promise<Broker>, asJson: boolean): Promise<void> {
+  const { id, isSupervised } = settings;
+  const platform = nodePlatform();
+  if (isSupervised && !isExpected(platform.disk, id)) return;
+  const route = localRouteOf({ ...settings, port: (await current()).port });
+  if (!isSupervised) await saveBrokerAddress(platform, formatAddress(route.listener), route);
+  const findFailure = async () => {
+    const { status } = await current();
+    // The cluster of `up` is complete without its retired brokers.
+    return isSupervised && status.isRetired ? undefined : status.findProbeFailure();
+  };
+  const announce = asJson ? printNotice : (line: string) => print(`${line}\n`);
+  await reportHealth(platform, id, findFailure, isSupervised ? () => {} : announce);
 }
 
-/** Returns an address of the broker for programs in its container. Prefers a listener that needs no login. */
-function localAddressOf({ listenerName, port, hosts, moreListeners, properties }: BrokerSettings): string {
-  const listeners = [{ name: listenerName, port, hosts }, ...moreListeners];
+/** Chooses a listener for the programs in the broker's container. Prefers one that needs no login. */
+function localRouteOf({ listenerName, port, hosts, moreListeners, properties, advertisedHost, advertisedPort = port }: BrokerSettings) {
+  const listeners = [{ name: listenerName, port, hosts, advertised: { host: advertisedHost, port: advertisedPort } }, ...moreListeners];
   const chosen = listeners.find(({ name }) => !hasSecureListener({ listenerName: name, hosts, properties })) ?? listeners[0]!;
-  return formatAddress({ host: findSpecificHost(chosen.hosts) ?? 'localhost', port: chosen.port });
+  const listener = { host: findSpecificHost(chosen.hosts) ?? 'localhost', port: chosen.port };
+  return { listener, advertised: chosen.advertised ?? listener };
 }

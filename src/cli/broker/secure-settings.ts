@@ -13,7 +13,7 @@ import { parseProperties, splitList } from '#notation';
 import { type Disk, formatAddress, type Platform, wildcardAddresses } from '#platform';
 import { explainInvalidName, SecurityFiles } from '#security';
 import { readMetaProperties } from '#storage';
-import { defaultDataDirectory } from '../data-directories.ts';
+import { defaultBrokerDirectory, defaultDataDirectory, listDefaultDirectories } from '../data-directories.ts';
 import type { HostEnvironment } from '../host-environment.ts';
 import { acceptInvitation, chooseListeners, readInvitation } from './invitation.ts';
 import { type BrokerFlags, type BrokerSettings, readBrokerFlags } from './options.ts';
@@ -67,7 +67,7 @@ export async function loadBrokerSettings(
       ['super.users', ''],
       ['controller.quorum.bootstrap.servers', formatAddress(invitation.broker)],
     ]);
-    const planned = read(files ?? new SecurityFiles({ ...platform, dataDirectory: `${defaultDataDirectory}/new` }), assumed);
+    const planned = read(files ?? new SecurityFiles({ ...platform, dataDirectory: `${defaultDataDirectory(platform.disk)}/new` }), assumed);
     const id = readId(flags, platform, environment) === undefined ? storedId(found, platform.disk) : planned.id;
     files = await acceptInvitation(invitation, { id, directory: found, hosts: certificateHosts(planned, host), settings }, platform);
   } else if (choice.secure) {
@@ -84,7 +84,10 @@ export async function loadBrokerSettings(
   const hosts = () => certificateHosts(settings, host);
   await prepareCertificate(files, { id: settings.id, hosts: hosts() }, platform, host.environment);
   await updateClientSettings(files);
-  return { settings, certificates: new BrokerCertificateFiles(files, settings, hosts, platform) };
+  return {
+    settings,
+    certificates: new BrokerCertificateFiles(files, { ...settings, namedHosts: certificateHosts(settings) }, hosts, platform),
+  };
 }
 
 function storedId(directory: string | undefined, disk: Disk): number | undefined {
@@ -118,7 +121,7 @@ function findDataDirectory(flags: BrokerFlags, platform: Platform, environment: 
   const configured = flags.data ?? splitList(settings.get('log.dirs') ?? settings.get('log.dir'))[0];
   if (configured !== undefined) return configured.trim();
   const id = readId(flags, platform, environment);
-  return id === undefined ? findStoppedBroker(platform) : `${defaultDataDirectory}/${id}`;
+  return id === undefined ? findStoppedBroker(platform) : defaultBrokerDirectory(platform.disk, id);
 }
 
 function readId(flags: BrokerFlags, { disk }: Platform, environment: EnvironmentSettings): string | undefined {
@@ -146,9 +149,7 @@ function isLocked(directory: string, disk: Disk): boolean {
 
 /** Finds the secure brokers in the default data directory. */
 export function findSecureBrokers(platform: Pick<Platform, 'disk' | 'clock'>): SecurityFiles[] {
-  const { disk } = platform;
-  if (disk.stat(defaultDataDirectory)?.kind !== 'directory') return [];
-  const directories = disk.list(defaultDataDirectory).map((name) => `${defaultDataDirectory}/${name}`);
+  const directories = listDefaultDirectories(platform.disk);
   return directories.map((dataDirectory) => new SecurityFiles({ ...platform, dataDirectory })).filter((files) => files.exists);
 }
 
@@ -158,7 +159,7 @@ export function findSecureBrokers(platform: Pick<Platform, 'disk' | 'clock'>): S
  */
 function certificateHosts(
   { hosts, advertisedHost, moreListeners }: Pick<BrokerSettings, 'hosts' | 'advertisedHost' | 'moreListeners'>,
-  machine: HostEnvironment,
+  machine?: HostEnvironment,
 ): string[] {
   const listenHosts = [...hosts, ...moreListeners.flatMap((listener) => listener.hosts)];
   const all = [
@@ -166,7 +167,7 @@ function certificateHosts(
     advertisedHost,
     ...moreListeners.flatMap(({ advertised }) => (advertised === undefined ? [] : [advertised.host])),
     ...listenHosts.filter((host) => !wildcardAddresses.includes(host)),
-    ...(listenHosts.some((host) => wildcardAddresses.includes(host)) ? [machine.hostName, ...reachableAddresses(machine)] : []),
+    ...(machine && listenHosts.some((host) => wildcardAddresses.includes(host)) ? [machine.hostName, ...reachableAddresses(machine)] : []),
   ];
   // An IPv6 address with a zone, such as fe80::1%eth0, is valid only on one machine.
   return [...new Set(all.map((host) => host.toLowerCase()))].filter(

@@ -1,4 +1,5 @@
-import type { Address } from '#platform';
+import { readBrokerAddress, runsInImage } from '#container/status.ts';
+import { type Address, nodePlatform } from '#platform';
 import { parseAddress, splitAddresses } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type ClientSettingsFlags, readClientSettings } from '../client-settings.ts';
@@ -22,14 +23,16 @@ export function hasBootstrapServers(flags: AdminFlags, environment: NodeJS.Proce
 
 /**
  * Reads the bootstrap servers from the file of --command-config, or from the environment variable KAFKA_BOOTSTRAP_SERVERS. Many tools set
- * this variable for their child processes, for example `up -- COMMAND`.
+ * this variable for their child processes, for example `up -- COMMAND`. In the image, the default is the broker of the container.
  */
 function defaultBootstrapServers(flags: AdminFlags, environment: NodeJS.ProcessEnv): { value: string; source: string } | undefined {
   const { settings, source } = readClientSettings(flags, environment);
   const configured = settings.get('bootstrap.servers');
   if (configured) return { value: configured, source: `${source}: bootstrap.servers` };
   const value = environment[bootstrapServersVariable];
-  return value ? { value, source: bootstrapServersVariable } : undefined;
+  if (value) return { value, source: bootstrapServersVariable };
+  const own = runsInImage(environment) ? readBrokerAddress(nodePlatform().disk) : undefined;
+  return own === undefined ? undefined : { value: own, source: 'the broker of this container' };
 }
 
 /**

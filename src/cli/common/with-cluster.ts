@@ -1,4 +1,5 @@
 import { type Cluster, CopyRejected, listAllGroups, outcomeUnknownAdvice, RemoteCluster, readMetadata } from '#client';
+import { runsInImage } from '#container/status.ts';
 import { type Address, type Disk, ignoreError, NetworkError, nodePlatform, securityErrorOf, silentLogger } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ClientCredentials } from '#security';
@@ -58,6 +59,7 @@ async function findHint(error: unknown, flags: AdminFlags, { tls, sasl }: Client
     return isAnonymous ? secureBrokerHint(disk) : '';
   }
   if (!isUnreachable(error) || !usesLocalBroker(flags)) return '';
+  if (runsInImage(process.env)) return ' No broker has started in this container. For another one, use --bootstrap-server.';
   return ' To start a cluster there, run `kafka-lite-cluster up`. For another cluster, use --bootstrap-server.';
 }
 

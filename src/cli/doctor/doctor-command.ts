@@ -1,12 +1,14 @@
 import { dirname } from 'node:path';
 import type { Cluster } from '#client';
 import { checkHealth, type Finding } from '#client/health/index.ts';
+import { runsInImage } from '#container/status.ts';
 import { type Disk, loopbackHosts, nodePlatform, programVersion, securityErrorOf } from '#platform';
 import { parsePort } from '../addresses.ts';
 import { CliError } from '../cli-error.ts';
 import { readCredentials } from '../client-settings.ts';
 import { type AdminFlags, hasBootstrapServers } from '../common/admin-flags.ts';
 import { withCluster } from '../common/with-cluster.ts';
+import { defaultDataDirectory } from '../data-directories.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { nextStepOf } from '../group/lag-causes.ts';
 import { print, printColoured, printExplanation } from '../print.ts';
@@ -26,7 +28,7 @@ export async function runDoctor(flags: DoctorFlags): Promise<ExitCode> {
   const port = parsePort('--port', flags.port);
   const findings: Finding[] = [{ what: 'kafka-lite-cluster', level: 'ok', seen: programVersion() }, nodeVersionFinding(process.version)];
   // When a cluster is checked, its brokers report the free space on their disks. So check a local disk only if --data is given.
-  const directory = flags.data ?? (hasBootstrapServers(flags) ? undefined : '.');
+  const directory = flags.data ?? (hasBootstrapServers(flags) ? undefined : runsInImage(process.env) ? defaultDataDirectory(disk) : '.');
   if (directory !== undefined) findings.push(diskFinding(directory, disk.freeBytes(closestExistingDirectory(disk, directory))));
   if (flags.data !== undefined) findings.push(...(await (await import('./data-findings.ts')).dataFindings(flags.data)));
   if (hasBootstrapServers(flags)) findings.push(...(await checkCluster(flags)));

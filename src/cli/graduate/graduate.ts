@@ -42,7 +42,9 @@ export async function graduate(paths: readonly string[], flags: GraduateFlags): 
     prepared = await tryToPrepare();
   }
   assert(!('tiered' in prepared), 'a replica still lacks tiered records after their download');
-  const directories = (paths.length === 0 ? [defaultDataDirectory] : paths).map((directory) => quoteForShell(resolve(directory))).join(' ');
+  const directories = (paths.length === 0 ? [defaultDataDirectory(nodePlatform().disk)] : paths)
+    .map((directory) => quoteForShell(resolve(directory)))
+    .join(' ');
   if (json) print(`${JSON.stringify({ files: prepared.brokers.map(kafkaFileOf) })}\n`);
   else printExplanation(preparedText(prepared, directories));
   return exitCodes.ok;

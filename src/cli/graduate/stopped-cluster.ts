@@ -18,7 +18,9 @@ export async function changeStoppedCluster<Result>(
   change: (cluster: StoppedCluster) => Promise<Result>,
 ): Promise<Result> {
   const platform = nodePlatform({ log: pinoLogger({ level: 'warn', format: 'human' }) });
-  const found = (paths.length === 0 ? [defaultDataDirectory] : paths).flatMap((path) => findDataDirectories(platform.disk, path));
+  const found = (paths.length === 0 ? [defaultDataDirectory(platform.disk)] : paths).flatMap((path) =>
+    findDataDirectories(platform.disk, path),
+  );
   try {
     return await withStoppedCluster({ platform, directories: [...new Set(found)], note: (text) => printNotice(`note: ${text}`) }, change);
   } catch (error) {

@@ -4,6 +4,7 @@ import { nodePlatform } from '#platform';
 import { createJoinToken, maxJoinsPerToken, type SecurityFiles } from '#security';
 import { findSecureBrokers } from '../broker/secure-settings.ts';
 import { CliError, UsageError } from '../cli-error.ts';
+import { defaultDataDirectory } from '../data-directories.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printNotice } from '../print.ts';
 
@@ -25,7 +26,8 @@ export function printJoinToken(flags: JoinTokenFlags): ExitCode {
   const holders = brokers.filter((each) => each.tokenIssuer() !== undefined);
   const createdAt = (holder: SecurityFiles) => holder.issuerOf()!.x509.validFromDate.getTime();
   const files = holders.sort((a, b) => createdAt(b) - createdAt(a))[0] ?? brokers[0];
-  if (files === undefined) throw new CliError('There is no secure broker in ./kafka-lite-data. Use --data.', exitCodes.usage);
+  if (files === undefined)
+    throw new CliError(`There is no secure broker in ${defaultDataDirectory(platform.disk)}. Use --data.`, exitCodes.usage);
   const address = files.find('address');
   if (address === undefined)
     throw new CliError(`--data=${files.dataDirectory}: there is no secure broker. Start it with --secure first.`, exitCodes.notFound);

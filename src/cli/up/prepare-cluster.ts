@@ -32,7 +32,8 @@ export async function prepareCluster(flags: UpFlags, platform: Platform): Promis
   if (flags.restoreIfEmpty) checkRestoreIfEmpty(flags, { hasPeers: false });
   // An invalid --count is reported below. With a smaller count than before, the cluster has more brokers than `up` starts.
   const count = Number(flags.count);
-  const hasMore = () => !flags.memory && idsWithData(platform.disk, flags.data ?? defaultDataDirectory).some((id) => id > count);
+  const hasMore = () =>
+    !flags.memory && idsWithData(platform.disk, flags.data ?? defaultDataDirectory(platform.disk)).some((id) => id > count);
   const size = () => ({ expected: count, isCertain: count >= 1 && !hasMore() });
   const variables = await loadEnvironment(process.env, flags.config);
   const { environment } = await loadInit(flags.init, variables, { disk: platform.disk, environment: process.env, size });

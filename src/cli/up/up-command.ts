@@ -1,3 +1,4 @@
+import { expectBrokers, readBrokerAddress, runsInImage, saveBrokerAddress } from '#container/status.ts';
 import { type Clock, nodePlatform, sleep } from '#platform';
 import { type PlannedBroker, type SupervisedBroker, superviseBrokers } from '#supervisor';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
@@ -17,6 +18,13 @@ const reportIntervalMs = 15_000;
 export async function runUp(flags: UpFlags): Promise<ExitCode> {
   const platform = nodePlatform();
   const plan = await prepareCluster(flags, platform);
+  if (runsInImage(process.env) && readBrokerAddress(platform.disk) === undefined) {
+    await expectBrokers(
+      platform.disk,
+      plan.brokers.map(({ id }) => id),
+    );
+    await saveBrokerAddress(platform, plan.brokers.map(({ port }) => `localhost:${port}`).join());
+  }
 
   const releaseProcess = keepProcessAlive();
   const { clock } = platform;

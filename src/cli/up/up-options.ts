@@ -60,7 +60,7 @@ export function planCluster(flags: UpFlags, disk: Disk, environment: Environment
 
   if (flags.isForTests && !settings.has('test.timing.enable'))
     flags = { ...flags, config: [...(flags.config ?? []), 'test.timing.enable=true'] };
-  const dataDirectory = flags.memory ? undefined : (flags.data ?? defaultDataDirectory);
+  const dataDirectory = flags.memory ? undefined : (flags.data ?? defaultDataDirectory(disk));
   if (dataDirectory !== undefined) checkClusterDirectory(disk, dataDirectory);
   const advertisedHost = flags.advertise === undefined ? undefined : parseAdvertisedHost(flags.advertise);
   const listen = flags.listen === undefined ? [] : withLoopback(flags.listen);

@@ -46,10 +46,8 @@ export const healthRoutes: readonly Route[] = [
         trouble: trouble === undefined ? null : maySeeTopicNames(context) ? trouble : hiddenTrouble,
         ...counts,
       };
-      const isolation = broker?.explainIsolation();
-      if (isolation !== undefined) throw new HttpProblem(503, 'NOT_READY', isolation, { details: { status: 'isolated', ...health } });
-      const lag = broker?.catchUp.explainUnlessStuck();
-      if (lag !== undefined) throw catchingUpError(lag, health);
+      const failure = broker?.findProbeFailure();
+      if (failure !== undefined) throw new HttpProblem(503, 'NOT_READY', failure.why, { details: { status: failure.status, ...health } });
       return { status: 'ready', ...health };
     },
   }),
@@ -97,8 +95,8 @@ function maySeeTopicNames({ caller }: RouteContext): boolean {
   return caller.mayAsFilter('describe', 'cluster');
 }
 
-function catchingUpError(why: string, health: object = {}): HttpProblem {
-  return new HttpProblem(503, 'NOT_READY', why, { details: { status: 'catching-up', ...health } });
+function catchingUpError(why: string): HttpProblem {
+  return new HttpProblem(503, 'NOT_READY', why, { details: { status: 'catching-up' } });
 }
 
 /** A gateway stores nothing, so it can always stop. */
