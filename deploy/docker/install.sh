@@ -6,6 +6,9 @@ export NODE_DISABLE_COMPILE_CACHE=1
 
 ln -s /opt/kafka-lite-cluster/kafka-lite-cluster /usr/local/bin/kafka-lite-cluster
 
+# As in Confluent's image, sh is bash. Scripts for that image rely on it, and dash drops variables with names such as ..._SCRAM-SHA-512_...
+ln -sf bash /bin/sh
+
 # The program runs without its native modules, but slower. An image must not lack them unnoticed.
 (cd /opt/kafka-lite-cluster && node -e "require('@node-rs/crc32'); require('@koromix/koffi-linux-' + process.arch)")
 
