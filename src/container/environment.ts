@@ -2,6 +2,7 @@ import { brokerConfigs, findSimilarNames, ignoredConfigs } from '#metadata';
 import { splitList } from '#notation';
 import type { Environment } from '#platform';
 import { clientVariables, loginVariables } from './client-variables.ts';
+import type { FormattedUser } from './status.ts';
 
 /** Settings from environment variables, with warnings about ignored variables. */
 export interface EnvironmentSettings {
@@ -14,6 +15,8 @@ export interface EnvironmentSettings {
   readonly choosesOpenListeners?: boolean;
   /** Passwords by user name, for SCRAM users that the cluster must have. */
   readonly users?: ReadonlyMap<string, string>;
+  /** The passwords of `users` that a start script has set for single mechanisms. */
+  readonly formattedUsers?: readonly FormattedUser[];
 }
 
 /**

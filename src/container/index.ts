@@ -5,4 +5,11 @@ export { loadContainerSettings } from './load.ts';
 export { readClientLogin } from './logins.ts';
 export type { MergedSettings } from './set-up.ts';
 export { type BrokerStart, readContainerSettings } from './settings.ts';
-export { readBrokerAddress, saveBrokerAddress, saveFormattedUsers } from './status.ts';
+export {
+  type FormattedUser,
+  hasBrokerStarted,
+  isBeforeBrokerStart,
+  readBrokerAddress,
+  saveBrokerAddress,
+  saveFormattedUsers,
+} from './status.ts';

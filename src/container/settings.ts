@@ -68,7 +68,9 @@ export function readContainerSettings(start: BrokerStart, disk: Disk): Container
     if (disk.stat(bitnamiScripts) !== undefined) setUp.notes.push(`the scripts in ${bitnamiScripts} are not run. Use KAFKA_LITE_INIT.`);
   }
   fillCertificates(setUp);
-  const hasOtherUsers = secure || joins || start.hasInitFile || setUp.variable('KAFKA_LITE_INIT') !== undefined;
+  const formattedUsers = isContainer ? readFormattedUsers(disk) : [];
+  const hasOtherUsers =
+    secure || joins || formattedUsers.length > 0 || start.hasInitFile || setUp.variable('KAFKA_LITE_INIT') !== undefined;
   const users = fillLogins(setUp, { hasOtherUsers, allowsUnsignedTokens: !isContainer || insecure });
   const knowsQuorum = joins || start.hasPeers || setUp.get('controller.quorum.voters') || setUp.get('controller.quorum.bootstrap.servers');
   const zooKeeper = knowsQuorum ? undefined : checkZooKeeperBroker(setUp, hostName, isContainer);
@@ -80,7 +82,8 @@ export function readContainerSettings(start: BrokerStart, disk: Disk): Container
     variables: new Map([...own.variables, ...filled.map(([name, { source }]) => [name, source] as const)]),
     notes: [...own.notes, ...setUp.notes],
     choosesOpenListeners: hasChosenListeners,
-    users: new Map([...users, ...(isContainer ? readFormattedUsers(disk) : [])]),
+    users: new Map([...users, ...formattedUsers.map(({ name, password }) => [name, password] as const)]),
+    formattedUsers,
   };
   return { variables, refusal: setUp.refusal(), zooKeeper };
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { memoryDisk, NodeClock, readTextIfExists } from '#platform';
-import { reportHealth } from './status.ts';
+import { isBeforeBrokerStart, markBrokerStart, reportHealth } from './status.ts';
 
 test.each([
   { last: undefined, health: 'ready\n' },
@@ -16,4 +16,17 @@ test.each([
 
   expect(line).toContain('[KafkaServer id=7] started');
   expect([...seen, read()]).toEqual([undefined, 'no controller\n', health]);
+});
+
+test('tools can leave users only in a container with listeners, until its broker starts', async () => {
+  const disk = memoryDisk();
+  disk.makeDirectory('/dev/shm');
+  const init = { KAFKA_LITE_CONTAINER: 'true', KAFKA_ZOOKEEPER_CONNECT: 'ignored' };
+  const broker = { ...init, KAFKA_CFG_LISTENERS: 'SASL_SSL://:9092' };
+  expect(isBeforeBrokerStart(init, disk)).toBe(false);
+  expect(isBeforeBrokerStart(broker, disk)).toBe(true);
+
+  await markBrokerStart(disk);
+
+  expect(isBeforeBrokerStart(broker, disk)).toBe(false);
 });

@@ -1,9 +1,11 @@
+import type { ScramMechanism } from '#metadata';
 import { type Address, type Disk, type Environment, ignoreError, type Platform, readTextIfExists, sleep } from '#platform';
 
 /** Files in /dev/shm are writable in a read-only container, and disappear when it restarts. deploy/docker/healthcheck.sh reads the first. */
 const healthFileOf = (id: number) => `/dev/shm/kafka-lite-cluster.health.${id}`;
 const addressFile = '/dev/shm/kafka-lite-cluster.address';
 const usersFile = '/dev/shm/kafka-lite-cluster.users';
+const startFile = '/dev/shm/kafka-lite-cluster.start';
 
 const healthIntervalMs = 1_000;
 const startIntervalMs = 50;
@@ -83,12 +85,35 @@ function readContact(disk: Disk): Partial<Contact> {
   return JSON.parse(readTextIfExists(disk, addressFile) ?? '{}');
 }
 
-/** Leaves passwords by user name for the broker that starts next in this container. */
-export async function saveFormattedUsers(disk: Disk, users: ReadonlyMap<string, string>): Promise<void> {
+/** The password of a user for one SCRAM mechanism. */
+export interface FormattedUser {
+  readonly name: string;
+  readonly mechanism: ScramMechanism;
+  readonly password: string;
+}
+
+/** Leaves users for the broker that starts next in this container. */
+export async function saveFormattedUsers(disk: Disk, users: readonly FormattedUser[]): Promise<void> {
   await disk.replace(usersFile, Buffer.from(JSON.stringify([...readFormattedUsers(disk), ...users])), 'create-private');
 }
 
-/** Returns the users of {@link saveFormattedUsers}. */
-export function readFormattedUsers(disk: Disk): Map<string, string> {
-  return new Map(JSON.parse(readTextIfExists(disk, usersFile) ?? '[]'));
+/** Returns the users of {@link saveFormattedUsers}. Later entries override earlier ones. */
+export function readFormattedUsers(disk: Disk): FormattedUser[] {
+  return JSON.parse(readTextIfExists(disk, usersFile) ?? '[]');
+}
+
+/** Tells tools that {@link saveFormattedUsers} comes too late. A broker calls it before it reads the users. */
+export async function markBrokerStart(disk: Disk): Promise<void> {
+  await disk.replace(startFile, Buffer.alloc(0)).catch(ignoreError);
+}
+
+/** Whether a broker in this container has called {@link markBrokerStart}. It may not have an address yet. */
+export function hasBrokerStarted(disk: Disk): boolean {
+  return disk.stat(startFile) !== undefined;
+}
+
+/** Whether this container has the listeners of a broker that has not started yet. An init container has none. */
+export function isBeforeBrokerStart(environment: Environment, disk: Disk): boolean {
+  const hasListeners = Object.keys(environment).some((variable) => /^KAFKA_(CFG_)?(ADVERTISED_)?LISTENERS$/.test(variable));
+  return runsInImage(environment) && hasListeners && !hasBrokerStarted(disk) && readBrokerAddress(disk) === undefined;
 }

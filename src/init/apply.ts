@@ -142,14 +142,18 @@ function mayDeleteRecords(setting: string, current: string, wanted: string): boo
 
 /** Keeps a password that was changed later, because the old one may have leaked. */
 async function addUser(cluster: Cluster, user: DescribedUser, { credentials, random, warn }: ApplyOptions): Promise<void> {
-  const { name, password, place } = user;
-  if (await hasOtherPassword(credentials(), name, password)) {
+  const { name, place } = user;
+  const passwords = Map.groupBy(scramMechanisms, (mechanism) => user.passwordsByMechanism?.get(mechanism) ?? user.password);
+  for (const [password, mechanisms] of passwords) {
+    if (!(await hasOtherPassword(credentials(), name, password, mechanisms))) continue;
     const fix = `Run "kafka-lite-cluster user add ${name}" to change it`;
     return warn(place.describe(undefined, 'the user exists and keeps another password', fix));
   }
   // A crash can leave a user with only one mechanism.
-  if (scramMechanisms.some((mechanism) => credentials().get(name, mechanism) === undefined))
-    await setPassword(cluster, { user: name, password, mechanisms: scramMechanisms, iterations: minScramIterations, random });
+  for (const [password, mechanisms] of passwords) {
+    if (mechanisms.some((mechanism) => credentials().get(name, mechanism) === undefined))
+      await setPassword(cluster, { user: name, password, mechanisms, iterations: minScramIterations, random });
+  }
 }
 
 async function addMissingAcls(cluster: Cluster, acls: readonly Acl[]): Promise<void> {

@@ -1,4 +1,4 @@
-import type { ConfigTexts } from '#metadata';
+import type { ConfigTexts, ScramMechanism } from '#metadata';
 import type { GivenJson } from '#notation';
 import type { AclOperation, RecordInput, RequestInput } from '#protocol';
 import type { createTopics } from '#protocol/apis/create-topics.ts';
@@ -144,6 +144,8 @@ export interface DescribedSchema extends LocalSchema {
 export interface DescribedUser {
   readonly name: string;
   readonly password: string;
+  /** Overrides `password`. Only Kafka's tools set a password for one mechanism. */
+  readonly passwordsByMechanism?: ReadonlyMap<ScramMechanism, string>;
   readonly place: Place;
 }
 

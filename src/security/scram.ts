@@ -41,9 +41,15 @@ export async function createScramUpsertion(
   return { name: user, mechanism: scramMechanismCodes[mechanism], iterations, salt, saltedPassword: await saltPassword(options) };
 }
 
-/** True if a user has a stored credential that does not belong to this password. */
-export async function hasOtherPassword(credentials: ScramCredentialsImage, user: string, password: string): Promise<boolean> {
+/** True if a user has a stored credential that does not belong to this password. @param mechanisms those to check; all by default */
+export async function hasOtherPassword(
+  credentials: ScramCredentialsImage,
+  user: string,
+  password: string,
+  mechanisms?: readonly ScramMechanism[],
+): Promise<boolean> {
   for (const [mechanism, { iterations, salt, storedKey }] of credentials.of(user) ?? []) {
+    if (mechanisms !== undefined && !mechanisms.includes(mechanism)) continue;
     const expected = await createScramCredential({ password, mechanism, iterations, salt });
     if (!expected.storedKey.equals(storedKey)) return true;
   }

@@ -10,7 +10,7 @@ import {
   scanTopic,
 } from '#client';
 import { startCluster } from '#embed';
-import { applyDescription, type InitOptions, readDescription } from '#init';
+import { applyDescription, type Description, type InitOptions, readDescription } from '#init';
 import { memoryDisk, SystemRandom } from '#platform';
 import { hasOtherPassword } from '#security';
 import { BrokersInProcess } from '../support/brokers-in-process.ts';
@@ -26,8 +26,14 @@ afterAll(() => running[Symbol.asyncDispose]());
 
 /** Applies a description, and returns the warnings. */
 async function apply(init: InitOptions, through: Cluster = cluster): Promise<string[]> {
+  return applyParsed(parse(init), through);
+}
+
+const parse = (init: InitOptions) => readDescription(init, { disk: memoryDisk(), environment: {} });
+
+async function applyParsed(description: Description, through: Cluster = cluster): Promise<string[]> {
   const warnings: string[] = [];
-  await applyDescription(through, readDescription(init, { disk: memoryDisk(), environment: {} }), {
+  await applyDescription(through, description, {
     random: new SystemRandom(),
     credentials: () => cluster.metadata.scramCredentials,
     registry: () => expect.unreachable('A description without schemas needs no registry.'),
@@ -134,6 +140,19 @@ test('changed settings are applied, and differences that could lose something ca
   const own = (await describeSettings(cluster, { kind: 'topic', name: 'changed' })).filter(({ source }) => source === 'topic');
   expect(own.map(({ name, value }) => `${name}=${value}`)).toEqual(['max.message.bytes=5000', 'retention.ms=-1', 'segment.ms=70000']);
   expect(await hasOtherPassword(cluster.metadata.scramCredentials, 'bob', 'new')).toBe(false);
+});
+
+test('a user can have a password for each mechanism, and a second start does not warn about it', async () => {
+  const parsed = parse({ users: { dora: 'long' } });
+  const passwordsByMechanism = new Map([['SCRAM-SHA-256', 'short']] as const);
+  const description = { ...parsed, users: [{ ...parsed.users[0]!, passwordsByMechanism }] };
+
+  expect([...(await applyParsed(description)), ...(await applyParsed(description))]).toEqual([]);
+
+  const { scramCredentials } = cluster.metadata;
+  expect(scramCredentials.of('dora')!.size).toBe(2);
+  expect(await hasOtherPassword(scramCredentials, 'dora', 'short', ['SCRAM-SHA-256'])).toBe(false);
+  expect(await hasOtherPassword(scramCredentials, 'dora', 'long', ['SCRAM-SHA-512'])).toBe(false);
 });
 
 test('no topic is created if the cluster rejects one of them', async () => {

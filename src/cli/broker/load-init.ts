@@ -31,8 +31,12 @@ export async function loadInit(
   );
   const { expected, isCertain } = size();
   try {
+    const described = readDescription({ users }, { disk, environment }, ['the environment']).users.map((user) => {
+      const formatted = settings.formattedUsers?.filter(({ name }) => name === user.name) ?? [];
+      return { ...user, passwordsByMechanism: new Map(formatted.map(({ mechanism, password }) => [mechanism, password])) };
+    });
     const init = mergeDescriptions(
-      readDescription({ users }, { disk, environment }, ['the environment']),
+      { users: described },
       readCreateTopicsVariable({ disk, environment, brokers: expected }),
       file ? await readInitFile(file, { disk, environment, brokers: isCertain ? expected : undefined }) : {},
     );

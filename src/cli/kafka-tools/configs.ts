@@ -10,12 +10,14 @@ import {
   setPassword,
   settingsOwnerCodes,
 } from '#client';
+import { isBeforeBrokerStart } from '#container';
 import { nodePlatform } from '#platform';
 import { KafkaError } from '#protocol';
 import { describeConfigs } from '#protocol/apis/describe-configs.ts';
 import { CliError } from '../cli-error.ts';
 import { print } from '../print.ts';
 import { clusterOptions, connect } from './connect.ts';
+import { leaveUsersForBroker } from './server.ts';
 import { parseCount, parsePairs, splitList, type Tool, type ToolArguments, UnsupportedError } from './tool.ts';
 
 const kinds = ['topic', 'broker', 'group', 'user'] as const;
@@ -42,6 +44,7 @@ export const configsTool: Tool = {
   async run(args) {
     const action = args.action({ alter, describe });
     const entity = entityOf(args);
+    if (action === alter && (await addUserBeforeStart(entity, args))) return;
     return connect(args, (cluster) => action(cluster, entity, args));
   },
 };
@@ -54,11 +57,42 @@ function entityOf(args: ToolArguments): Entity {
   return { kind, name: args.has('entity-default') ? '' : args.get('entity-name', kind) };
 }
 
-async function alter(cluster: Cluster, { kind, name }: Entity, args: ToolArguments): Promise<void> {
-  if (name === undefined) throw new CliError('--entity-name or --entity-default is missing.');
+/** Returns the new values by setting name, with null for a deleted setting. */
+function changesOf(args: ToolArguments): Record<string, string | null> {
   const deleted = args.all('delete-config').flatMap((list) => splitList(list).map((setting) => [setting.trim(), null] as const));
   const changes = { ...Object.fromEntries(deleted), ...parsePairs(args.all('add-config').flatMap((list) => splitList(list))) };
   if (Object.keys(changes).length === 0) throw new CliError('--add-config or --delete-config is missing.');
+  return changes;
+}
+
+/**
+ * Handles a start script that writes SCRAM credentials to ZooKeeper, and then starts the broker.
+ * @returns false if the command needs a running broker
+ */
+async function addUserBeforeStart({ kind, name }: Entity, args: ToolArguments): Promise<boolean> {
+  const { disk } = nodePlatform();
+  if (kind !== 'user' || !name || !args.has('zookeeper') || args.has('bootstrap-server')) return false;
+  if (!isBeforeBrokerStart(process.env, disk)) return false;
+  const changes = changesOf(args);
+  const users = scramMechanisms.flatMap((mechanism) => {
+    const credential = changes[mechanism];
+    return credential ? [{ name, mechanism, password: parseCredential(mechanism, credential).password }] : [];
+  });
+  if (users.length < Object.keys(changes).length) return false;
+  await leaveUsersForBroker(users);
+  // Check again, because a broker in the background may have just missed these users.
+  return isBeforeBrokerStart(process.env, disk);
+}
+
+function parseCredential(mechanism: string, text: string): { password: string; iterations: number } {
+  const [, iterations = '4096', password, last] = /^(?:iterations=(\d+),)?password=(.*?)(?:,iterations=(\d+))?$/s.exec(text) ?? [];
+  if (password === undefined) throw new CliError(`Write the credential as ${mechanism}=[iterations=4096,password=PASSWORD].`);
+  return { password, iterations: Number(last ?? iterations) };
+}
+
+async function alter(cluster: Cluster, { kind, name }: Entity, args: ToolArguments): Promise<void> {
+  if (name === undefined) throw new CliError('--entity-name or --entity-default is missing.');
+  const changes = changesOf(args);
   if (kind === 'user') await alterUser(cluster, name, changes);
   else await alterSettings(cluster, { kind, name }, changes);
   print(
@@ -74,12 +108,7 @@ async function alterUser(cluster: Cluster, user: string, changes: Readonly<Recor
       if (Number.isNaN(Number(value))) throw new CliError(`${setting} is neither a SCRAM mechanism nor a quota with a number.`);
       await alterQuotas(cluster, [{ entityType: 'user', entityName: user || null }], { [setting]: value === null ? null : Number(value) });
     } else if (value === null) await removeCredential(cluster, user, scramMechanisms.indexOf(mechanism) + 1);
-    else {
-      const [, iterations = '4096', password, last] = /^(?:iterations=(\d+),)?password=(.*?)(?:,iterations=(\d+))?$/s.exec(value) ?? [];
-      if (password === undefined) throw new CliError(`Write the credential as ${mechanism}=[iterations=4096,password=PASSWORD].`);
-      const { random } = nodePlatform();
-      await setPassword(cluster, { user, password, mechanisms: [mechanism], iterations: Number(last ?? iterations), random });
-    }
+    else await setPassword(cluster, { user, ...parseCredential(mechanism, value), mechanisms: [mechanism], random: nodePlatform().random });
   }
 }
 

@@ -1,5 +1,5 @@
 import { type Cluster, readMetadata } from '#client';
-import { readBrokerAddress } from '#container';
+import { hasBrokerStarted, readBrokerAddress } from '#container';
 import { pluralize } from '#notation';
 import { backoffs, nodePlatform, retry } from '#platform';
 import { CliError } from '../cli-error.ts';
@@ -35,7 +35,7 @@ export async function clusterFlagsOf(args: ToolArguments): Promise<AdminFlags> {
  */
 export async function replaceZooKeeper(zooKeeper: string, option: string): Promise<string> {
   const { clock, disk } = nodePlatform();
-  const timeoutMs = /(^|=)(localhost|127\.0\.0\.1):/.test(zooKeeper) ? defaultTimeoutMs : 0;
+  const timeoutMs = hasBrokerStarted(disk) || /(^|=)(localhost|127\.0\.0\.1):/.test(zooKeeper) ? defaultTimeoutMs : 0;
   const address = await retry(clock, { backoff: backoffs.request, timeoutMs }, async () => {
     const known = readBrokerAddress(disk) ?? process.env['KAFKA_BOOTSTRAP_SERVERS'];
     if (known !== undefined) return known;

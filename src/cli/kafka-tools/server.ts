@@ -1,4 +1,5 @@
-import { saveFormattedUsers } from '#container';
+import { scramMechanisms } from '#client';
+import { type FormattedUser, saveFormattedUsers } from '#container';
 import { nodePlatform } from '#platform';
 import { print, printNotice } from '../print.ts';
 import { parsePairs, splitList, type Tool, UnsupportedError } from './tool.ts';
@@ -23,17 +24,24 @@ export const storageTool: Tool = {
     if (action === 'random-uuid') return void print(`${nodePlatform().random.uuid()}\n`);
     if (action !== 'format') throw new UnsupportedError('any action but format and random-uuid');
     printNotice('note: nothing to format, because a broker formats its data directory when it first starts.');
-    const users = new Map(args.all('add-scram', 'S').map(parseUser));
-    if (users.size === 0) return;
-    await saveFormattedUsers(nodePlatform().disk, users);
-    printNotice(`note: a broker that starts in this container adds the users: ${[...users.keys()].join(', ')}.`);
+    const users = args.all('add-scram', 'S').map(parseUser);
+    if (users.length > 0) await leaveUsersForBroker(users);
   },
 };
 
+/** Saves users for the broker of this container, and prints their names. */
+export async function leaveUsersForBroker(users: readonly FormattedUser[]): Promise<void> {
+  await saveFormattedUsers(nodePlatform().disk, users);
+  printNotice(`note: a broker that starts in this container adds the users: ${[...new Set(users.map(({ name }) => name))].join(', ')}.`);
+}
+
 /** Parses `SCRAM-SHA-256=[name=alice,password=secret]`. Both values may be in double quotes. */
-function parseUser(text: string): [name: string, password: string] {
-  const { name, password } = parsePairs(splitList(Object.values(parsePairs([text]))[0]));
+function parseUser(text: string): FormattedUser {
+  const pair = parsePairs([text]);
+  const mechanism = scramMechanisms.find((each) => each in pair);
+  if (mechanism === undefined) throw new UnsupportedError(`--add-scram without ${scramMechanisms.join(' or ')}`);
+  const { name, password } = parsePairs(splitList(pair[mechanism]));
   if (name === undefined || password === undefined) throw new UnsupportedError('--add-scram without name and password');
   const unquote = (value: string) => value.replace(/^"(.*)"$/s, '$1');
-  return [unquote(name), unquote(password)];
+  return { name: unquote(name), mechanism, password: unquote(password) };
 }
