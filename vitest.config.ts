@@ -43,6 +43,14 @@ const projects = [
   { name: 'python', folders: ['test/packaging/python'], retry: withProcesses.retry },
   { name: 'compose', folders: ['test/packaging/compose'], ...withProcesses },
   { name: 'deployment', folders: ['test/packaging/deployment'], ...withProcesses },
+  // The files run one after another, because compose.yaml and the recipes of the docs publish fixed ports.
+  {
+    name: 'docker',
+    folders: ['test/packaging/docker'],
+    globalSetup: 'test/packaging/docker/build-image.ts',
+    fileParallelism: false,
+    testTimeout: 240_000,
+  },
   // Each test continues with the cluster of the one before, so none can be retried.
   { name: 'kubernetes', folders: ['test/packaging/kubernetes'], globalSetup: withProcesses.globalSetup },
   { name: 'unit', folders: ['src', 'simulator', 'test', 'benchmarks'], ...inSharedProcess },

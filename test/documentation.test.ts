@@ -134,6 +134,7 @@ test('every npm run command in the documentation uses an existing script with ex
 const scriptsNotRun: Readonly<Record<string, string>> = {
   benchmark: 'it only lists names',
   campaign: 'it only lists names',
+  'campaign docker': '.ci/run must work without a Docker engine, so .github/workflows/ci.yml runs it in a job of its own',
   'benchmark cpu-ratio': 'its result depends on the machine; `benchmark load` sends the same requests',
   'benchmark console': 'it takes minutes; test/end-to-end/console uses the same pages and searches',
   docs: 'it writes the pages in docs/reference, which the first test in this file checks',

@@ -105,6 +105,10 @@ export const campaigns: NamedPrograms = {
     summary: 'check compose.yaml, and run the image and clusters in namespaces (needs root)',
     command: vitestProject('deployment'),
   },
+  docker: {
+    summary: 'build the image, and run compose.yaml with faults, the recipes of the docs and Testcontainers (needs Docker)',
+    command: vitestProject('docker'),
+  },
   kubernetes: {
     summary: 'install the Helm chart in a real API server, and run its pods in namespaces (needs root)',
     command: vitestProject('kubernetes'),
