@@ -145,9 +145,11 @@ describe.runIf(process.platform === 'linux')('the steps of .ci/run', () => {
     return (await runSuccessfully('bash', ['-c', script, 'run', ...args], { cwd: root })).split('\n').map((line) => line.trim());
   }
 
-  test('a full run includes every campaign, and all files of every project', async () => {
+  test('a full run and the workflow include every campaign, and all files of every project', async () => {
     const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { scripts: Record<string, string> };
-    const commands = (await listCommands('--full')).map((command) => command.replace(/ --$/, ''));
+    // The workflow itself runs the campaign that needs a Docker engine.
+    const inWorkflow = readFileSync(join(root, '.github/workflows/ci.yml'), 'utf8').match(/npm run campaign .*/g) ?? [];
+    const commands = [...(await listCommands('--full')), ...inWorkflow].map((command) => command.replace(/ --$/, ''));
     const vitestCommands = [
       ...(commands.includes('npm ci && npm test') ? [scripts['test']] : []),
       ...(commands.includes('npm run test:slow') ? [scripts['test:slow']] : []),

@@ -29,6 +29,23 @@ jobs:
         env:
           MODE: ${{ (github.event_name == 'schedule' || github.ref_type == 'tag') && '--full' || '' }}
 
+  # .ci/run has no such step, so that it works without a Docker engine.
+  docker:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: test/compatibility/clients/go/go.mod
+      - run: sudo apt-get update && sudo apt-get install -y kcat
+      - run: npm ci
+      - run: npm run test:install -- --docker
+      - run: npm run campaign docker
+
   portable:
     strategy:
       fail-fast: false

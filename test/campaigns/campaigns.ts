@@ -102,7 +102,7 @@ export const campaigns: NamedPrograms = {
   windows: { summary: "run the package with Windows' own Node.js under Wine", command: ['test/campaigns/windows/main.ts'] },
   compose: { summary: 'start the Compose files of other Kafka images in namespaces (needs root)', command: vitestProject('compose') },
   deployment: {
-    summary: 'check compose.yaml, and run the image and clusters in namespaces (needs root)',
+    summary: 'check the files in deploy/, and run the clusters of the guides in namespaces (needs root)',
     command: vitestProject('deployment'),
   },
   docker: {

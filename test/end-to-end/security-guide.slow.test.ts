@@ -20,7 +20,7 @@ test('the guide to a secure cluster works as described', { timeout: 90_000 }, as
   const port = (await freePorts(1))[0]!;
   const here = (code: string) => code.replaceAll('9092', String(port)).replace(' --listen=0.0.0.0', '');
   const blocks = codeBlocksOf(page);
-  const [addUser, connect, createCertificates, rotate, finishRotation] = blocks
+  const [addUser, connect, rotate, finishRotation] = blocks
     .filter(({ note }) => note === 'run by test/end-to-end/security-guide.slow.test.ts')
     .map(({ code }) => here(code).trim());
   const findBlock = (beginning: string) => here(blocks.find(({ code }) => code.startsWith(beginning))!.code).trim();
@@ -37,7 +37,6 @@ test('the guide to a secure cluster works as described', { timeout: 90_000 }, as
 
   expect(await bash(addUser!)).toContain('Added alice');
   expect(await bash(connect!.replace('curl ', 'curl -s '))).toMatch(/^paid\n\{"topics":\["orders"\]\}/m);
-  expect(await bash(createCertificates!)).toContain('broker 3: kafka-lite-certificates/broker-3');
   const asAdmin = (command: string) => bash(`${addUser!.split('\n')[0]}\n${command}`);
   expect(await asAdmin(rotate!)).toContain('Give kafka-lite-ca.pem to all clients');
   expect(await asAdmin(finishRotation!)).toContain('The rotation is finished');

@@ -72,7 +72,7 @@ export async function runSituation(situation: Situation, options: RunOptions): P
     until(() => signal.aborted || holds(), { forMs: timeoutMs, details: () => what }).then(() => signal.throwIfAborted());
 
   // Derive the subnet from the process id, because a killed run leaves its bridge and its route behind.
-  const network = await SimulatedNetwork.create(['1', '2', '3'], directory, `10.214.${process.pid % 256}`);
+  const network = await SimulatedNetwork.create(['1', '2', '3'], `10.214.${process.pid % 256}`);
   cleanup.defer(() => network.close());
   await network.connectThisMachine();
   const brokers = await startBrokers(network, options);

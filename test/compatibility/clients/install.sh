@@ -2,6 +2,7 @@
 # Installs what the slow tests and the campaigns need: kcat, Chromium, Java, Prometheus and other programs (Debian), Apache Kafka's tools
 # and clients (Maven), and clients from PyPI, npm and Go. Everything but Debian's packages goes to .cache/. Exits with 1 if something is missing.
 # With --clients it installs only what the gate needs: Apache Kafka, kcat, and the clients for Java, Python and Go.
+# With --docker it also installs Testcontainers, for `npm run campaign docker`.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 mkdir -p .cache
@@ -42,6 +43,12 @@ npm_packages() { # folder with a package.json, folder in .cache, description, op
     cp "$1/package.json" ".cache/$2/.installed" || missing "$3: see .cache/$2.log"
 }
 
+python_packages() { # folder with a requirements.txt, description
+  cmp -s "$1/requirements.txt" ".cache/$1/.installed" && return
+  { python3 -m venv ".cache/$1" && ".cache/$1/bin/pip" install -q --disable-pip-version-check --only-binary :all: -r "$1/requirements.txt"; } > ".cache/$1.log" 2>&1 &&
+    cp "$1/requirements.txt" ".cache/$1/.installed" || missing "$2: need python3 with venv (see .cache/$1.log)"
+}
+
 # Downloads the prebuilt binding. Without access to GitHub, compiles it against conda-forge's librdkafka, whose version must fit the client.
 # The package's own fallback would download the headers of Node.js, and compile librdkafka for minutes.
 install_confluent_binding() {
@@ -68,13 +75,7 @@ install_java_and_python_clients() {
     javac -cp '.cache/java/*' -d .cache/java-programs java/*.java > .cache/javac.log 2>&1 || missing "programs for Apache Kafka's clients: need a JDK (see .cache/javac.log)"
   fi
 
-  if ! cmp -s python/requirements.txt .cache/python/.installed; then
-    if command -v python3 > /dev/null; then
-      { python3 -m venv .cache/python && .cache/python/bin/pip install -q --disable-pip-version-check --only-binary :all: -r python/requirements.txt; } > .cache/python.log 2>&1 &&
-        cp python/requirements.txt .cache/python/.installed
-    fi
-    [ -f .cache/python/.installed ] || missing "aiokafka, confluent-kafka, kafka-python and DuckDB: need python3 with venv (see .cache/python.log)"
-  fi
+  python_packages python 'aiokafka, confluent-kafka, kafka-python and DuckDB'
 }
 
 install_go_clients() {
@@ -136,15 +137,25 @@ install_conda_npm_and_go_programs() {
     missing "franz-go's own tests: see .cache/go-tests.log"
 }
 
+install_testcontainers() {
+  mkdir -p .cache/testcontainers
+  npm_packages testcontainers/node testcontainers/node 'Testcontainers for Node.js'
+  python_packages testcontainers/python 'Testcontainers for Python'
+  install_jars testcontainers/java 'Testcontainers for Java'
+  go build -C testcontainers/go -o "$PWD/.cache/testcontainers/go/start" > .cache/testcontainers/go.log 2>&1 ||
+    missing 'Testcontainers for Go: see .cache/testcontainers/go.log'
+}
+
 # Run two functions at a time, because they mostly wait for downloads. Only one of them uses apt, which has a lock.
 install_go_clients &
 install_java_and_python_clients
 wait
-if [ "${1:-}" != --clients ]; then
+if [ -z "${1:-}" ]; then
   install_conda_npm_and_go_programs &
   install_debian_programs_and_jars
   wait
 fi
+[ "${1:-}" = --clients ] || install_testcontainers
 
 if [ -s .cache/missing ]; then
   echo 'not installed:'

@@ -48,7 +48,7 @@ export class RunningSetUp {
   }
 
   static async start(services: readonly Service[], folder: string): Promise<RunningSetUp> {
-    const network = await SimulatedNetwork.create([...services.map(({ names }) => names[0]!), machine], folder);
+    const network = await SimulatedNetwork.create([...services.map(({ names }) => names[0]!), machine]);
     const running = new RunningSetUp(network, services, folder);
     for (const service of services) running.programs.push(running.#start(service, [mainFile, 'broker']));
     return running;

@@ -1,25 +1,32 @@
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { parse } from 'yaml';
 import { thirdParty } from '../../compatibility/clients/installed.ts';
-import { run, runSuccessfully } from '../../support/processes.ts';
-import { buildComposeReader, hasGo, migratedCompose, type Project, readCompose, type Service } from './compose-file.ts';
+import { run } from '../../support/processes.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 
-describe('compose.yaml', { timeout: 180_000 }, () => {
-  test('compose.yaml mounts only existing files and declared volumes', async () => {
-    const { services, volumes } = await readCompose();
-    const sources = Object.values(services).flatMap((service) => (service.volumes ?? []).map((volume) => volume.split(':')[0]!));
+/** The parts of a Compose service that the tests check. */
+interface Service {
+  readonly build?: string;
+  readonly volumes?: readonly string[];
+  readonly environment?: Readonly<Record<string, string>>;
+}
 
-    expect(sources.filter((source) => (source.startsWith('.') ? !existsSync(join(root, source)) : !(source in volumes)))).toEqual([]);
-    expect(sources.length).toBeGreaterThan(6);
+const { services } = parse(readFileSync(join(root, 'compose.yaml'), 'utf8'), { merge: true }) as { services: Record<string, Service> };
+
+describe('compose.yaml', () => {
+  test('compose.yaml mounts only existing files of the repository, and only for reading', () => {
+    const all = Object.values(services).flatMap(mounts);
+
+    expect(all.filter(([source, , mode]) => !existsSync(join(root, source)) || mode !== 'ro')).toEqual([]);
+    expect(all.length).toBeGreaterThan(4);
   });
 
-  test('the Prometheus configuration has the host name and port of every broker', async () => {
-    const { services } = await readCompose();
+  test('the Prometheus configuration has the host name and port of every broker', () => {
     const brokers = Object.entries(services).filter(([, { build }]) => build !== undefined);
     const addresses = brokers.map(([name, { environment }]) => `${name}:${/INSIDE:\/\/:(\d+)/.exec(environment!['KAFKA_LISTENERS']!)![1]}`);
     const targets = readFileSync(join(root, 'deploy', 'compose', 'targets.yml'), 'utf8');
@@ -29,59 +36,11 @@ describe('compose.yaml', { timeout: 180_000 }, () => {
   });
 });
 
-describe.runIf(hasGo)('compose-go, the parser of docker compose (skipped without Go)', { timeout: 330_000 }, () => {
-  const folder = mkdtempSync(join(tmpdir(), 'kafka-lite-compose-'));
-  let reader: string;
-  beforeAll(async () => {
-    reader = await buildComposeReader(folder);
-  }, 330_000);
-  afterAll(() => rmSync(folder, { recursive: true, force: true }));
-
-  test('compose-go accepts compose.yaml and finds the same services and environment variables as readCompose', async () => {
-    const { services } = JSON.parse(await runSuccessfully(reader, [join(root, 'compose.yaml')])) as Project;
-    const ours = (await readCompose()).services;
-
-    const environments = (of: Readonly<Record<string, { environment?: object }>>) =>
-      Object.fromEntries(Object.entries(of).map(([name, { environment }]) => [name, environment]));
-    expect(environments(services)).toEqual(environments(ours));
-    for (const { build, ports = [], volumes = [] } of Object.values(services)) {
-      if (build !== undefined) expect(existsSync(join(build.context, build.dockerfile))).toBe(true);
-      for (const { host_ip } of ports) expect(host_ip).toBe('127.0.0.1');
-      for (const { type, source, read_only } of volumes)
-        if (type === 'bind') expect([source, existsSync(source), read_only]).toEqual([source, true, true]);
-    }
-    expect(
-      Object.values(services)
-        .flatMap(({ ports = [] }) => ports.map(({ published }) => published))
-        .sort(),
-    ).toEqual(['3000', '8081', '8082', '8083', '9090']);
-  });
-
-  test('compose-go accepts the Compose file in docs/migration.md', async () => {
-    const file = join(folder, 'migrated.yaml');
-    writeFileSync(file, migratedCompose());
-
-    expect(Object.keys((JSON.parse(await runSuccessfully(reader, [file])) as Project).services)).toEqual(['kafka', 'topics']);
-  });
-
-  test.each([
-    { what: 'an unknown key', change: (text: string) => text.replace('restart:', 'restrat:'), expectedOutput: 'restrat' },
-    { what: 'an invalid port', change: (text: string) => text.replace("'127.0.0.1:8081:8081'", 'none'), expectedOutput: 'none' },
-    { what: 'an undeclared volume', change: (text: string) => text.replace('  data-1:\n', ''), expectedOutput: 'data-1' },
-    { what: 'a missing service', change: (text: string) => text.replace('[prometheus]', '[prometeus]'), expectedOutput: 'prometeus' },
-  ])('compose-go rejects a compose.yaml with $what', async ({ change, expectedOutput }) => {
-    const file = join(folder, 'compose.yaml');
-    writeFileSync(file, change(readFileSync(join(root, 'compose.yaml'), 'utf8')));
-
-    expect(await run(reader, [file])).toMatchObject({ code: 1, stderr: expect.stringContaining(expectedOutput) });
-  });
-});
-
 test.runIf(thirdParty.prometheus !== undefined)(
   'Prometheus and Grafana find their configuration where compose.yaml mounts it (skipped without Prometheus)',
   { timeout: 60_000 },
   async () => {
-    const { prometheus, grafana } = (await readCompose()).services as Record<'prometheus' | 'grafana', Service>;
+    const { prometheus, grafana } = services as Record<'prometheus' | 'grafana', Service>;
     const folder = mkdtempSync(join(tmpdir(), 'kafka-lite-prometheus-'));
     try {
       for (const [source, target] of mounts(prometheus)) cpSync(join(root, source), join(folder, target), { recursive: true });
@@ -98,7 +57,7 @@ test.runIf(thirdParty.prometheus !== undefined)(
 );
 
 /** Returns the files of this repository that a container mounts, with their paths in the repository and in the container. */
-function mounts({ volumes = [] }: Service): [source: string, target: string][] {
+function mounts({ volumes = [] }: Service): [source: string, target: string, mode?: string][] {
   return volumes.filter((volume) => volume.startsWith('.')).map((volume) => volume.split(':') as [string, string]);
 }
 

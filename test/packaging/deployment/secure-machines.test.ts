@@ -26,7 +26,7 @@ describe.runIf(canMakeNamespaces)('a secure cluster on three simulated machines'
     chmodSync(join(bin, 'kafka-lite-cluster'), 0o755);
     variables['PATH'] = `${bin}:${process.env['PATH']}`;
     for (const machine of machines) mkdirSync(join(folder, machine));
-    network = await SimulatedNetwork.create(machines, folder, '10.0.0');
+    network = await SimulatedNetwork.create(machines, '10.0.0');
   }, 60_000);
   afterAll(async () => {
     await network?.close();

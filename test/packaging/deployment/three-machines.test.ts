@@ -64,7 +64,7 @@ describe.runIf(canMakeNamespaces)('a cluster on three simulated machines', { tim
     writeFileSync(join(bin, 'kafka-lite-cluster'), `#!/bin/sh\nexec "${process.execPath}" "${join(root, 'kafka-lite-cluster')}" "$@"\n`);
     chmodSync(join(bin, 'kafka-lite-cluster'), 0o755);
     variables['PATH'] = `${bin}:${process.env['PATH']}`;
-    network = await SimulatedNetwork.create([...ids.map(machine), 'desk'], folder, '10.0.0');
+    network = await SimulatedNetwork.create([...ids.map(machine), 'desk'], '10.0.0');
     for (const id of ids) startBroker(id);
   }, 60_000);
   afterAll(async () => {

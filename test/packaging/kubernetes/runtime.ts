@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { quoteForShell } from '#cli/quote-for-shell.ts';
 import { mainFile, type Program } from '#cli/testing.ts';
-import { buildImage, type Image, mountOver, unmount } from '../../support/dockerfile.ts';
+import { imitateImage, type Image, mountOver, unmount } from '../../support/dockerfile.ts';
 import { SimulatedNetwork } from '../../support/namespaces.ts';
 import type { Pod } from './objects.ts';
 
@@ -30,7 +30,7 @@ export interface RunningContainer {
 
 /**
  * Stands in for a container runtime. A container has its own address and mounts, the user of its pod, and no capabilities. The image has
- * the entry point and variables of the Dockerfile, and the program of this test run. The campaign `deployment` tests the real build.
+ * the entry point and variables of the Dockerfile, and the program of this test run. The campaign `docker` tests the real build.
  */
 export class Runtime {
   readonly #folder: string;
@@ -45,7 +45,7 @@ export class Runtime {
   }
 
   async start(): Promise<void> {
-    this.#image = await buildImage(this.#folder, { skipsFiles: true });
+    this.#image = imitateImage(this.#folder);
     const { layer } = this.#image;
     const files = {
       dist: dirname(mainFile),
@@ -57,7 +57,7 @@ export class Runtime {
     symlinkSync('/opt/kafka-lite-cluster/kafka-lite-cluster', join(layer, 'usr/local/bin/kafka-lite-cluster'));
     this.#root = await mountOver(dirname(layer));
     writeFileSync(this.#hostsFile, '');
-    this.#network = await SimulatedNetwork.create(this.#free, this.#folder, subnet);
+    this.#network = await SimulatedNetwork.create(this.#free, subnet);
     await this.#network.connectThisMachine();
   }
 
