@@ -398,7 +398,7 @@ export class Broker {
     this.backup.monitor.start();
     logDirectory.startHousekeeping({
       retentionCheckMs: settings.retentionCheckMs,
-      cleaner: () => readCleanerSettings(configs, this.#loader.image),
+      cleaner: () => readCleanerSettings(configs, this.#loader.image, settings.memory),
       segmentCheck: { intervalMs: settings.segmentCheckMs },
     });
     void this.#membership.whenRunning().then(() => {
@@ -435,10 +435,10 @@ export class Broker {
    * this method after they have advanced their clock.
    */
   async runMaintenance(): Promise<void> {
-    const { configs, logDirectory } = this.#parts;
+    const { configs, settings, logDirectory } = this.#parts;
     await logDirectory.applyRetention();
     if (configs.broker(this.#loader.image, 'log.cleaner.enable'))
-      await logDirectory.clean(readCleanerSettings(configs, this.#loader.image));
+      await logDirectory.clean(readCleanerSettings(configs, this.#loader.image, settings.memory));
     this.#features.expireNow();
   }
 

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
-import { EffectiveConfigs } from '#metadata';
+import { EffectiveConfigs, emptyImage } from '#metadata';
 import { readMemoryLimits } from './memory-limits.ts';
+import { readCleanerSettings } from './settings.ts';
 
 const MiB = 1024 * 1024;
 const configsWith = (properties: object) => new EffectiveConfigs({ nodeId: 1, properties: new Map(Object.entries(properties)) });
@@ -10,6 +11,14 @@ test.each([
     because: 'memory.max.bytes overrides the available memory',
     properties: { 'memory.max.bytes': String(512 * MiB) },
     available: 64_000 * MiB,
+    requests: 96,
+    cache: 32,
+    groups: 64,
+  },
+  {
+    because: 'memory.max.bytes is above the limit of the container',
+    properties: { 'memory.max.bytes': String(4096 * MiB) },
+    available: 512 * MiB,
     requests: 96,
     cache: 32,
     groups: 64,
@@ -34,4 +43,10 @@ test.each([
   const limits = readMemoryLimits(configsWith(properties), available);
 
   expect(limits).toMatchObject({ requestBytes: requests * MiB, storage: { tailCacheBytes: cache * MiB }, coordinatorBytes: groups * MiB });
+});
+
+test('the log cleaner gets at most an eighth of the memory', () => {
+  const configs = configsWith({});
+
+  expect(readCleanerSettings(configs, emptyImage, readMemoryLimits(configs, 256 * MiB)).dedupeBufferBytes).toBe(32 * MiB);
 });

@@ -1,4 +1,5 @@
 import { type EffectiveConfigs, emptyImage } from '#metadata';
+import { minBrokerMemoryBytes, resolveBrokerMemory } from '#platform';
 
 const MiB = 1024 * 1024;
 /** Assumed memory if the platform does not report the available memory, as in the simulator. */
@@ -32,6 +33,8 @@ export interface MemoryLimits {
   readonly schemaBytes: number;
   /** Memory for records that were downloaded from the bucket. */
   readonly tieredCacheBytes: number;
+  /** Upper limit for log.cleaner.dedupe.buffer.size. */
+  readonly dedupeBufferBytes: number;
 }
 
 /**
@@ -39,8 +42,7 @@ export interface MemoryLimits {
  * @param availableBytes memory limit of the container, or memory of the machine
  */
 export function readMemoryLimits(configs: EffectiveConfigs, availableBytes: number | undefined): MemoryLimits {
-  const configuredBytes = configs.broker(emptyImage, 'memory.max.bytes');
-  const totalBytes = configuredBytes > 0 ? configuredBytes : (availableBytes ?? assumedMemoryBytes);
+  const totalBytes = resolveBrokerMemory(configs.broker(emptyImage, 'memory.max.bytes'), availableBytes) ?? assumedMemoryBytes;
   const queuedBytes = configs.broker(emptyImage, 'queued.max.request.bytes');
   return {
     requestBytes: queuedBytes > 0 ? queuedBytes : Math.max(minRequestBytes, Math.min((totalBytes - idleBytes) / 4, maxRequestBytes)),
@@ -52,5 +54,6 @@ export function readMemoryLimits(configs: EffectiveConfigs, availableBytes: numb
     coordinatorBytes: Math.min(totalBytes / 8, maxCoordinatorBytes),
     schemaBytes: Math.min(totalBytes / 16, maxSchemaBytes),
     tieredCacheBytes: Math.min(totalBytes / 16, maxTieredCacheBytes),
+    dedupeBufferBytes: Math.max(totalBytes, minBrokerMemoryBytes) / 8,
   };
 }

@@ -79,12 +79,12 @@ export function readConnectionLimits(configs: EffectiveConfigs, image: MetadataI
 }
 
 /** Log cleaner settings. Most of these settings can be changed while the broker is running. */
-export function readCleanerSettings(configs: EffectiveConfigs, image: MetadataImage): CleanerSettings {
+export function readCleanerSettings(configs: EffectiveConfigs, image: MetadataImage, memory: MemoryLimits): CleanerSettings {
   const read = configs.ofBroker(image);
   return {
     isEnabled: read('log.cleaner.enable'),
     backoffMs: read('log.cleaner.backoff.ms'),
-    dedupeBufferBytes: read('log.cleaner.dedupe.buffer.size'),
+    dedupeBufferBytes: Math.min(read('log.cleaner.dedupe.buffer.size'), memory.dedupeBufferBytes),
     loadFactor: read('log.cleaner.io.buffer.load.factor'),
     ioBufferBytes: read('log.cleaner.io.buffer.size'),
     maxBytesPerSecond: read('log.cleaner.io.max.bytes.per.second'),

@@ -8,6 +8,7 @@ export { awaitLater } from './await-later.ts';
 export { background, ignoreError } from './background.ts';
 export { Backoff, type BackoffPolicy, backoffMs, backoffs, retry } from './backoff.ts';
 export { BoundedMap } from './bounded-map.ts';
+export { minBrokerMemoryBytes, resolveBrokerMemory } from './broker-memory.ts';
 export { builtInTypeOf, isBytes, isError } from './built-in-types.ts';
 export { type Clock, resultWithin, sleep, type Timer, waitUpTo } from './clock.ts';
 export { escapeControlCharacters, escapeTerminalSequences } from './control-characters.ts';
@@ -55,6 +56,7 @@ export {
 export { NetworkError, SecurityError, securityErrorOf } from './network-errors.ts';
 export { BackgroundThread } from './node/background-thread.ts';
 export { NodeClock } from './node/clock.ts';
+export { containerMemoryBytes } from './node/container-memory.ts';
 export { inspectDirectoryLock } from './node/directory-lock.ts';
 export { NodeDisk } from './node/disk.ts';
 export { EventLoopIdleness } from './node/event-loop.ts';

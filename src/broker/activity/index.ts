@@ -1,4 +1,5 @@
 import { emptyImage } from '#metadata';
+import { resolveBrokerMemory } from '#platform';
 import { KafkaError } from '#protocol';
 import { type ActivityReports, brokerReport } from '#protocol/extensions/broker-report.ts';
 import { describeGroupHistory } from '#protocol/extensions/group-history.ts';
@@ -63,7 +64,7 @@ export function createActivity(
 ): Activity {
   const { clock } = platform;
   const { telemetry } = sources;
-  const memoryLimitBytes = configs.broker(emptyImage, 'memory.max.bytes') || platform.memoryBytes;
+  const memoryLimitBytes = resolveBrokerMemory(configs.broker(emptyImage, 'memory.max.bytes'), platform.memoryBytes);
   const history = new BrokerHistory(clock, () => readBrokerCounters(telemetry));
   const reports = new BrokerActivity({ ...sources, clock, servers, memoryLimitBytes, problems, history });
   const readReport = createReportReader({ cluster, activity: reports, client });

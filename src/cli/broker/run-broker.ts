@@ -29,7 +29,7 @@ import {
 import { KafkaError } from '#protocol';
 import { ClusterMismatchError } from '#raft';
 import { LogDirectoryError } from '#storage';
-import { SupervisorConnection } from '#supervisor';
+import { containerMemoryPerBroker, SupervisorConnection } from '#supervisor';
 import { CliError } from '../cli-error.ts';
 import { withDiskAdvice } from '../disk-advice.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
@@ -171,14 +171,16 @@ async function stopBroker(broker: Broker, { id, directory }: BrokerSettings, sup
 }
 
 function createPlatform(
-  { directory, hosts, port, advertisedHost, advertisedPort = port, advertisesLocalAddress }: BrokerSettings,
+  { directory, hosts, port, peers, advertisedHost, advertisedPort = port, advertisesLocalAddress }: BrokerSettings,
   log: Logger,
   supervisor: SupervisorConnection | undefined,
 ): Platform {
   const platform = nodePlatform({ log });
   const network = supervisor?.network;
+  const memoryBytes = supervisor && containerMemoryPerBroker(peers.length + 1);
   return {
     ...platform,
+    ...(memoryBytes !== undefined && { memoryBytes }),
     auditOutput: stderrAuditOutput(),
     ...(directory === undefined && { disk: memoryDisk(), settingsDisk: platform.disk }),
     ...(!advertisesLocalAddress &&

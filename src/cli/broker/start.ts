@@ -1,7 +1,8 @@
 import { nodePlatform } from '#platform';
-import { restartWithHeapLimit } from '#supervisor';
+import { containerMemoryNotes, containerMemoryPerBroker, restartWithHeapLimit } from '#supervisor';
 import type { ExitCode } from '../exit-codes.ts';
 import { hostEnvironment } from '../host-environment.ts';
+import { printNotice } from '../print.ts';
 import { checkBucket, checkBucketFlags, openBrokerBucket } from './bucket.ts';
 import { brokerStartOf } from './container.ts';
 import { loadInit } from './load-init.ts';
@@ -12,6 +13,7 @@ import { emptyEnvironment, loadEnvironment } from './settings.ts';
 
 /** `broker`: reads the settings, restores a backup if asked to, and runs the broker until it is stopped. */
 export async function startBrokerCommand(flags: BrokerFlags & { json?: boolean }): Promise<ExitCode> {
+  const containerBytes = containerMemoryPerBroker();
   await checkBucketFlags(flags);
   const restore = flags.restoreIfEmpty ? await import('../backup/restore-if-empty.ts') : undefined;
   restore?.checkRestoreIfEmpty(flags, { hasPeers: flags.join !== undefined });
@@ -25,7 +27,10 @@ export async function startBrokerCommand(flags: BrokerFlags & { json?: boolean }
   const size = () => estimateClusterSize(flags, platform.disk, variables, host);
   const { init, environment } = await loadInit(flags.init, variables, { disk: platform.disk, environment: host.environment, size });
   const { settings, certificates } = await loadBrokerSettings(flags, platform, environment, host);
-  if (!settings.isSupervised) restartWithHeapLimit(settings.properties);
+  if (!settings.isSupervised) {
+    restartWithHeapLimit(settings.properties, containerBytes);
+    for (const note of containerMemoryNotes(settings.properties, containerBytes)) printNotice(`note: ${note}`);
+  }
   restore?.checkRestoreIfEmpty(flags, { hasPeers: settings.peers.length > 0 });
   const security = { isSecure: isSecureBroker(settings), ...readSecurityFlags(flags, host.environment) };
   if (restore?.needsRestore(platform.disk, [settings.directory!]))

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { memoryDisk } from '#platform';
 import { readyMessage, readyMessageAsJson } from './banner.ts';
 import { planCluster, type UpFlags } from './up-options.ts';
@@ -130,6 +130,7 @@ test('up --json prints the ready message as one line of JSON', () => {
 });
 
 test('V8 may use half of memory.max.bytes for the heap of each broker process, and a 64th for each semi-space', () => {
+  vi.spyOn(process, 'constrainedMemory').mockReturnValue(0);
   const { brokers } = planCluster({ ...upFlags, config: [`memory.max.bytes=${512 * 1024 * 1024}`] }, memoryDisk());
 
   expect(brokers.map(({ environment }) => environment?.NODE_OPTIONS)).toEqual(

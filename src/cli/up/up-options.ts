@@ -1,7 +1,7 @@
 import type { EnvironmentSettings } from '#container';
 import { type Disk, loopbackHosts, maxPort } from '#platform';
 import type { SecurityFiles } from '#security';
-import { heapLimitEnvironment, type PlannedBroker } from '#supervisor';
+import { containerMemoryNotes, containerMemoryPerBroker, heapLimitEnvironment, type PlannedBroker } from '#supervisor';
 import { parseInteger, parsePort } from '../addresses.ts';
 import type { SharedBrokerFlags } from '../broker/flags.ts';
 import { parseAdvertise } from '../broker/listeners.ts';
@@ -66,7 +66,8 @@ export function planCluster(flags: UpFlags, disk: Disk, environment: Environment
   const listen = flags.listen === undefined ? [] : withLoopback(flags.listen);
   const ids = Array.from({ length: count }, (_, index) => index + 1);
   const portOf = (id: number) => firstPort + id - 1;
-  const environmentOfBrokers = heapLimitEnvironment(settings);
+  const containerBytes = containerMemoryPerBroker(count);
+  const environmentOfBrokers = heapLimitEnvironment(settings, containerBytes);
   const brokers = ids.map((id) => {
     const directory = dataDirectory === undefined ? undefined : `${dataDirectory}/${id}`;
     const peers = ids.filter((other) => other !== id).map((other) => `localhost:${portOf(other)}`);
@@ -88,6 +89,7 @@ export function planCluster(flags: UpFlags, disk: Disk, environment: Environment
     properties: settings,
     notes: [
       ...environment.notes,
+      ...containerMemoryNotes(settings, containerBytes),
       ...(advertisedHost !== undefined && listen.length === 0 ? [loopbackOnlyNote(advertisedHost)] : []),
       ...(dataDirectory === undefined ? [] : unusedDataNotes(dataDirectory, count, disk)),
     ],

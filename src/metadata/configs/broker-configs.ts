@@ -1,4 +1,5 @@
 import { splitList } from '#notation';
+import { minBrokerMemoryBytes } from '#platform';
 import { authorizerConfigs } from './authorizer-configs.ts';
 import { bucketConfigs, tieredStorageConfigs } from './bucket-configs.ts';
 import { coordinatorConfigs } from './coordinator-configs.ts';
@@ -277,7 +278,7 @@ const logConfigs = [
     'log.cleaner.dedupe.buffer.size',
     'long',
     134_217_728,
-    'Memory for the keys of a log during compaction, 24 bytes per key. Logs with more keys are compacted in several passes.',
+    'Memory for the keys of a log during compaction, 24 bytes per key, at most an eighth of memory.max.bytes. Logs with more keys are compacted in several passes.',
     { rule: atLeast(1024), substitution: nearestIn(1024, 2 ** 31 - 1), ...dynamicConfig },
   ),
   defineConfig(
@@ -498,8 +499,8 @@ const requestConfigs = [
     'memory.max.bytes',
     'long',
     -1,
-    'Memory that this broker may use. Its caches and the memory for requests are derived from it. Default (-1): the memory limit of the container, or the memory of the machine.',
-    { rule: anyRule(atLeast(134_217_728), onlyDefault(-1, 'the available memory')) },
+    'Memory that this broker may use. Its caches and the memory for requests are derived from it. Default (-1) and maximum: the memory limit of the container, or the memory of the machine.',
+    { rule: anyRule(atLeast(minBrokerMemoryBytes), onlyDefault(-1, 'the available memory')) },
   ),
   defineConfig(
     'queued.max.request.bytes',
@@ -559,14 +560,14 @@ const requestConfigs = [
     'socket.send.buffer.bytes',
     'int',
     102_400,
-    'Send buffer size of sockets. No effect: the operating system chooses it.',
+    'Send buffer size of sockets. No effect: the size is chosen automatically.',
     withoutEffect,
   ),
   defineConfig(
     'socket.receive.buffer.bytes',
     'int',
     102_400,
-    'Receive buffer size of sockets. No effect: the operating system chooses it.',
+    'Receive buffer size of sockets. No effect: the size is chosen automatically.',
     withoutEffect,
   ),
   defineConfig('num.network.threads', 'int', 3, 'Number of network threads. No effect: a broker has a single event loop.', {

@@ -12,6 +12,7 @@ import { errorCode } from './disk-error.ts';
 import { lazyTls } from './lazy-tls.ts';
 import { toNetworkError } from './network-error.ts';
 import { clientTlsOptions } from './tls-options.ts';
+import { limitSocketBuffers } from './tricks/limit-socket-buffers.ts';
 
 /** Maximum attempts to find a port that is free on all hosts. */
 const maxPortAttempts = 32;
@@ -105,6 +106,7 @@ export class NodeNetwork implements Network {
         server.off('error', onError);
         // Accepting a connection may fail temporarily, for example with too many open files. The listener stays open.
         server.on('error', (error) => this.#log.warn({ error, port: portOf(server) }, 'cannot accept a connection; still listening'));
+        limitSocketBuffers(server);
         resolve(server);
       });
     });

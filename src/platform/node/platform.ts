@@ -2,6 +2,7 @@ import { totalmem } from 'node:os';
 import { type Logger, silentLogger } from '../log.ts';
 import type { Platform } from '../platform.ts';
 import { NodeClock } from './clock.ts';
+import { containerMemoryBytes } from './container-memory.ts';
 import { NodeDisk } from './disk.ts';
 import { NodeNetwork } from './network.ts';
 import { SystemRandom } from './random.ts';
@@ -15,12 +16,6 @@ export function nodePlatform(options: { log?: Logger } = {}): Platform {
     disk: new NodeDisk(),
     network: new NodeNetwork({ log }),
     log,
-    memoryBytes: availableMemory(),
+    memoryBytes: containerMemoryBytes() ?? totalmem(),
   };
-}
-
-/** Memory limit of the container (cgroup v1 or v2), or memory of the machine. */
-function availableMemory(): number {
-  const limit = process.constrainedMemory();
-  return limit > 0 ? Math.min(limit, totalmem()) : totalmem();
 }

@@ -11,7 +11,13 @@ const versionsByFlag = {
   'external-memory-accounted-in-global-limit': [13, 14],
   'optimize-for-size': [12, 13, 14],
   'incremental-marking-hard-trigger': [12, 13, 14],
+  'concurrent-array-buffer-sweeping': [12, 13],
 };
+
+/** True if this process has so little memory that it spends CPU time to free buffers early. */
+export function hasSmallHeap(): boolean {
+  return getHeapStatistics().heap_size_limit < 128 * 1024 * 1024;
+}
 
 /** Growth of the old generation between two major collections under a heavy load. */
 export const fastGrowthPercent = 200;
@@ -30,6 +36,8 @@ export function setHeapFlags(): void {
   // With this flag, V8 frees unused buffers when it collects young objects, which takes a tenth of the time. They use more memory until then.
   const minHeapLimit = 2 ** 30;
   if (getHeapStatistics().heap_size_limit >= minHeapLimit) setV8Flag('external-memory-accounted-in-global-limit', true);
+  // Free dead buffers during the collection, because a background thread falls behind on a busy machine.
+  if (hasSmallHeap()) setV8Flag('concurrent-array-buffer-sweeping', false);
 }
 
 let collect: (() => void) | undefined;

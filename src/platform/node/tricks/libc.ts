@@ -1,6 +1,6 @@
 import { fsyncSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import type { Socket } from 'node:net';
+import type { Server, Socket } from 'node:net';
 import { getSystemErrorName } from 'node:util';
 import { isMainThread } from 'node:worker_threads';
 
@@ -39,7 +39,7 @@ let isLoaded = false;
 let isExitGuarded = false;
 
 /** Returns the file descriptor of a socket, from a private field of Node. Undefined on Windows, and after the socket was closed. */
-export function descriptorOf(socket: Socket & { readonly _handle?: { readonly fd?: number } | null }): number | undefined {
+export function descriptorOf(socket: (Socket | Server) & { readonly _handle?: { readonly fd?: number } | null }): number | undefined {
   const descriptor = socket._handle?.fd ?? -1;
   return descriptor < 0 ? undefined : descriptor;
 }

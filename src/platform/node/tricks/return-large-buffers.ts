@@ -1,10 +1,13 @@
 import { getHeapStatistics } from 'node:v8';
+import { hasSmallHeap } from './heap-flags.ts';
 import { requireKoffi } from './libc.ts';
 
 /** Parameters of glibc's `mallopt`. */
 const [trimThreshold, mmapThreshold] = [-1, -3];
 /** Requests and batches of the default size stay below this. Mapping new pages for each of them would cost CPU time. */
 const largeBufferBytes = 2 * 1024 * 1024;
+/** With a small heap, that CPU time is the lesser cost. */
+const smallHeapBufferBytes = 128 * 1024;
 /** A process with this much memory keeps the default, which is faster. */
 const largeHeapBytes = 2 ** 30;
 
@@ -16,8 +19,9 @@ export function returnLargeBuffers(): void {
   if (getHeapStatistics().heap_size_limit >= largeHeapBytes) return;
   try {
     const mallopt = requireKoffi()?.load(null).func('mallopt', 'int', ['int', 'int']);
-    mallopt?.(mmapThreshold, largeBufferBytes);
-    mallopt?.(trimThreshold, 4 * largeBufferBytes);
+    const thresholdBytes = hasSmallHeap() ? smallHeapBufferBytes : largeBufferBytes;
+    mallopt?.(mmapThreshold, thresholdBytes);
+    mallopt?.(trimThreshold, 4 * thresholdBytes);
   } catch {
     // The optional package is not installed, or the C library has no mallopt.
   }

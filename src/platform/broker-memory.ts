@@ -1,0 +1,12 @@
+/** The smallest memory with which a broker starts. */
+export const minBrokerMemoryBytes = 128 * 1024 * 1024;
+
+/**
+ * Resolves the memory of a broker, from which its heap and all its budgets are derived. The setting can only lower it.
+ * @param configuredBytes memory.max.bytes, or -1
+ * @param availableBytes the broker's part of the container's limit, or the memory of the machine
+ * @returns undefined if both are unknown
+ */
+export function resolveBrokerMemory(configuredBytes: number, availableBytes: number | undefined): number | undefined {
+  return configuredBytes > 0 ? Math.min(configuredBytes, availableBytes ?? configuredBytes) : availableBytes;
+}

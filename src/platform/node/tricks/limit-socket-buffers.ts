@@ -1,0 +1,27 @@
+import type { Server } from 'node:net';
+import { containerMemoryBytes } from '../container-memory.ts';
+import { descriptorOf, requireKoffi } from './libc.ts';
+
+/** Parameters of Linux's `setsockopt`. */
+const [socketLevel, sendBuffer, receiveBuffer] = [1, 7, 8];
+/** In a larger container, Linux keeps tuning the buffers, which is faster over long distances. */
+const maxContainerBytes = 2 ** 30;
+/** Share of the container's memory for one buffer. Linux doubles it. */
+const bufferShare = 1 / 1024;
+
+/**
+ * Limits the kernel's buffers for the connections of a listener in a small container, because cgroup v2 counts them. Linux would buffer up
+ * to 32 MB for each producer that the broker slows down. Does nothing on other systems, or without koffi.
+ */
+export function limitSocketBuffers(server: Server): void {
+  const limitBytes = containerMemoryBytes();
+  const descriptor = descriptorOf(server);
+  if (limitBytes === undefined || limitBytes > maxContainerBytes || descriptor === undefined) return;
+  try {
+    const setsockopt = requireKoffi()?.load(null).func('setsockopt', 'int', ['int', 'int', 'int', 'void *', 'int']);
+    const bytes = Int32Array.of(limitBytes * bufferShare);
+    for (const option of [sendBuffer, receiveBuffer]) setsockopt?.(descriptor, socketLevel, option, bytes, bytes.byteLength);
+  } catch {
+    // The optional package is not installed.
+  }
+}

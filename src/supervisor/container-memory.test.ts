@@ -1,0 +1,50 @@
+import { expect, test, vi } from 'vitest';
+import { containerMemoryNotes, containerMemoryPerBroker } from './container-memory.ts';
+import { heapLimitEnvironment } from './heap-limit.ts';
+
+const MiB = 1024 * 1024;
+const limitTo = (bytes: number) => vi.spyOn(process, 'constrainedMemory').mockReturnValue(bytes);
+const propertiesWith = (configured?: number) => new Map(configured === undefined ? [] : [['memory.max.bytes', String(configured * MiB)]]);
+
+test.each([
+  { because: 'there is no cgroup', bytes: 0 },
+  { because: 'cgroup v1 reports its largest value', bytes: 2 ** 63 - 4096 },
+  { because: 'cgroup v2 reports "max"', bytes: 2 ** 64 },
+])('a broker has no container limit if $because', ({ bytes }) => {
+  limitTo(bytes);
+
+  expect(containerMemoryPerBroker()).toBeUndefined();
+});
+
+test('a single broker gets the whole limit, and up divides it among its brokers and itself', () => {
+  limitTo(640 * MiB);
+
+  expect([containerMemoryPerBroker(), containerMemoryPerBroker(3)]).toEqual([640 * MiB, 192 * MiB]);
+});
+
+test.each([
+  { limit: 127, count: undefined, message: 'is 127 MiB, but a broker needs 128 MiB to start, and 192 MiB' },
+  { limit: 447, count: 3, message: 'is 447 MiB, but up --count=3 needs 448 MiB to start, and 640 MiB' },
+])('the start fails if the limit $message', ({ limit, count, message }) => {
+  limitTo(limit * MiB);
+
+  expect(() => containerMemoryPerBroker(count)).toThrow(message);
+});
+
+test('a broker warns about a small limit, and about memory.max.bytes above the limit', () => {
+  expect(containerMemoryNotes(propertiesWith(), 128 * MiB)).toEqual([expect.stringContaining('Below 192 MiB')]);
+  expect(containerMemoryNotes(propertiesWith(512), 192 * MiB)).toEqual([expect.stringContaining('has no effect')]);
+  expect(containerMemoryNotes(propertiesWith(256), 256 * MiB - 4096)).toEqual([]);
+});
+
+test.each([
+  { configured: undefined, own: '', expected: '--max-old-space-size=128 --max-semi-space-size=4' },
+  { configured: 1024, own: '', expected: '--max-old-space-size=128 --max-semi-space-size=4' },
+  { configured: 128, own: '', expected: '--max-old-space-size=64 --max-semi-space-size=2' },
+  { configured: undefined, own: '--max_semi_space_size=1', expected: '--max_semi_space_size=1 --max-old-space-size=128' },
+  { configured: undefined, own: '--max-old-space-size=900 --max-semi-space-size=4', expected: undefined },
+])('in 256 MiB, a setting of $configured MiB and NODE_OPTIONS $own give $expected', ({ configured, own, expected }) => {
+  vi.stubEnv('NODE_OPTIONS', own);
+
+  expect(heapLimitEnvironment(propertiesWith(configured), 256 * MiB)?.NODE_OPTIONS).toBe(expected);
+});
