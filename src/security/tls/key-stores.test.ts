@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
@@ -126,6 +126,35 @@ test.each([
   expect(failure).toContain(`ssl.keystore.location=${path(file)}: `);
   expect(failure).toContain(error);
   expect(failure).not.toContain('wrong');
+});
+
+/** Returns the settings for a PEM file whose key has a cipher of `openssl pkcs8 -v1`. */
+function encryptWith(cipher: string, iterations = 2048): Record<string, string> {
+  openssl(
+    ...`pkcs8 -topk8 -provider legacy -provider default -v1 ${cipher} -iter ${iterations}`.split(' '),
+    ...'-in key.pem -out old.pem -passout pass:secret'.split(' '),
+  );
+  appendFileSync(path('old.pem'), broker.cert);
+  return { 'ssl.keystore.location': path('old.pem'), 'ssl.key.password': 'secret' };
+}
+
+test.each([
+  'PBE-SHA1-RC4-128',
+  'PBE-SHA1-RC4-40',
+  'PBE-SHA1-RC2-128',
+  'PBE-SHA1-RC2-40',
+  'PBE-SHA1-3DES',
+  'PBE-MD5-DES',
+])('a PEM key with %s is read, as in Kafka', async (cipher) => {
+  const { key, passphrase } = await read(encryptWith(cipher));
+
+  expect(new X509Certificate(broker.cert).checkPrivateKey(createPrivateKey({ key: key!, passphrase }))).toBe(true);
+});
+
+test('the error for a legacy key tells a wrong password from an unsupported encryption', async () => {
+  await expect(read({ ...encryptWith('PBE-SHA1-RC4-128'), 'ssl.key.password': 'other' })).rejects.toThrow('ssl.key.password: ');
+  await expect(read(encryptWith('PBE-SHA1-RC2-64'))).rejects.toThrow('Convert the key with: openssl pkcs8');
+  await expect(read(encryptWith('PBE-SHA1-RC4-128', 100_001))).rejects.toThrow('Convert the key with: openssl pkcs8');
 });
 
 test('the explanation of a wrong key password names the setting', async () => {

@@ -1,3 +1,4 @@
+import { createPrivateKey } from 'node:crypto';
 import type { ConfigName } from '#metadata';
 import { type ClientTls, type Disk, DiskError } from '#platform';
 import { KafkaError } from '#protocol';
@@ -44,7 +45,7 @@ export async function readKeyStores(read: SettingReader, disk: Disk): Promise<Ke
   if (keyStore !== undefined && keyStore.key === undefined)
     throw invalid('ssl.keystore.location', setting('ssl.keystore.location'), 'contains no private key');
   return {
-    ...(keyStore?.key !== undefined && { cert: keyStore.cert, key: keyStore.key }),
+    ...(keyStore?.key !== undefined && { cert: keyStore.cert, key: await toReadableKey(keyStore.key, keyStore.passphrase) }),
     ...(keyStore?.passphrase !== undefined && { passphrase: keyStore.passphrase }),
     ...(trustStore !== undefined && { ca: trustStore }),
   };
@@ -65,6 +66,33 @@ export async function readProviderTls(jaasOptions: ReadonlyMap<string, string>, 
   return [...jaasOptions.keys()].some((name) => name.startsWith('ssl.'))
     ? readClientTls({ read: (name) => jaasOptions.get(name), disk })
     : undefined;
+}
+
+/** Decrypts a PEM key whose cipher OpenSSL lacks. Returns other keys unchanged. */
+async function toReadableKey(key: string, passphrase: string | undefined): Promise<string> {
+  const base64 = /BEGIN ENCRYPTED PRIVATE KEY-+([^-]+)/.exec(key)?.[1];
+  if (base64 === undefined || passphrase === undefined) return key;
+  const der = Buffer.from(base64, 'base64');
+  if (!hasUnsupportedCipher(der, passphrase)) return key;
+  const { decryptLegacyKey } = await import('./legacy-keys.ts');
+  let decrypted: string | undefined;
+  try {
+    decrypted = decryptLegacyKey(der, passphrase);
+  } catch (error) {
+    throw invalid('ssl.key.password', undefined, 'the password of the private key is wrong', error);
+  }
+  if (decrypted !== undefined) return decrypted;
+  const command = 'openssl pkcs8 -topk8 -v2 aes256 -provider legacy -provider default -in KEY';
+  throw invalid('ssl.keystore.*', undefined, `the encryption of the private key is not supported. Convert the key with: ${command}`);
+}
+
+function hasUnsupportedCipher(key: Buffer, passphrase: string): boolean {
+  try {
+    createPrivateKey({ key, passphrase, format: 'der', type: 'pkcs8' });
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ERR_OSSL_EVP_UNSUPPORTED';
+  }
 }
 
 function readInlineKeyStore(setting: (name: ConfigName) => string | undefined): StoreContent | undefined {

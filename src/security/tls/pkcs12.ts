@@ -48,6 +48,19 @@ function toNativeDigest(digest: Digest, rounds: number): Digest {
 
 useNativeKeyDerivation();
 
+export interface KeyDerivation {
+  readonly password: string;
+  readonly salt: Buffer;
+  readonly iterations: number;
+}
+
+/** Derives a key or an IV from a password with SHA-1 (RFC 7292, appendix B). */
+export function derivePkcs12Bytes({ password, salt, iterations }: KeyDerivation, purpose: 'key' | 'iv', bytes: number): Buffer {
+  const id = purpose === 'key' ? 1 : 2;
+  const derived = forge.pkcs12.generateKey(password, forge.util.createBuffer(salt.toString('latin1')), id, iterations, bytes);
+  return Buffer.from(derived.getBytes(), 'latin1');
+}
+
 /** The attribute with which Java marks a trustedCertEntry. node-forge drops attributes that have no name. */
 const trustedAttribute = 'trustedKeyUsage';
 forge.pki.oids['2.16.840.1.113894.746875.1.1'] = trustedAttribute;
