@@ -29,15 +29,17 @@ script() {
   printf '%s\n' '#!/bin/bash' "$@" > "$path"
   chmod 755 "$path"
 }
+# A script that replaces the entry point needs tini for the same reason.
+launch='if [ $$ = 1 ]; then exec tini -- kafka-lite-cluster broker; else exec kafka-lite-cluster broker; fi'
 for directory in /etc/confluent/docker /etc/kafka/docker; do
   script $directory/run 'set -e' "$directory/configure" "$directory/ensure" "exec $directory/launch"
-  script $directory/launch 'exec kafka-lite-cluster broker'
+  script $directory/launch "$launch"
   for step in bash-config configure ensure; do script $directory/$step '# The broker reads the variables itself.'; done
 done
 script /__cacert_entrypoint.sh 'exec "$@"'
 for directory in /opt/bitnami/scripts/kafka ''; do
   script "$directory/entrypoint.sh" 'exec "$@"'
-  script "$directory/run.sh" 'exec kafka-lite-cluster broker'
+  script "$directory/run.sh" "$launch"
 done
 script /opt/bitnami/scripts/kafka/setup.sh '# The broker reads the variables itself.'
 

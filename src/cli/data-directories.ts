@@ -52,7 +52,7 @@ export function checkBrokerDirectory(disk: Disk, directory: string, id: number):
   const ids = idsWithData(disk, directory);
   if (ids.length === 0) return;
   const advice = runsInImage(process.env)
-    ? `Use the command \`up --count=${ids.at(-1)}\`, or another volume`
+    ? `Use the command \`${ids.length === 1 ? `broker --data=${directory}/${ids[0]}` : `up --count=${ids.at(-1)}`}\`, or another volume`
     : `Use --data=${directory}/${id}`;
   throw new UsageError('--data', directory, `contains the data of ${nameBrokers(ids)} in subdirectories`, advice);
 }

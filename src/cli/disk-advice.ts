@@ -23,10 +23,11 @@ export function adviseOnDiskError(error: Error): string | undefined {
 
 /** Docker creates the directory of a new bind mount for root, and nobody sees which user runs in a container. */
 function adviseOnVolume(error: Error): string | undefined {
-  if (!(error instanceof DiskError && error.code === 'EACCES' && runsInImage(process.env))) return undefined;
+  if (!(error instanceof DiskError && ['EACCES', 'EROFS'].includes(error.code) && runsInImage(process.env))) return undefined;
   const mounts = listMountPoints(nodePlatform().disk).filter((path) => `${error.path}/`.startsWith(`${path}/`));
   const [mount] = mounts.sort((a, b) => b.length - a.length);
-  const user = `This container runs as uid ${process.getuid!()}.`;
-  if (mount === undefined) return `${user} Keep the data in the volume /data.`;
-  return `${user} On the host, give it the directory that is mounted at ${mount}: sudo chown -R ${process.getuid!()}:${process.getgid!()} DIRECTORY`;
+  if (mount === undefined) return 'No volume is mounted there. Keep the data in the volume /data.';
+  if (error.code === 'EROFS') return undefined;
+  const [uid, gid] = [process.getuid!(), process.getgid!()];
+  return `This container runs as uid ${uid}. On the host, give it the directory that is mounted at ${mount}: sudo chown -R ${uid}:${gid} DIRECTORY (for a named volume, \`docker volume inspect\` shows it)`;
 }

@@ -1,17 +1,18 @@
 import { splitList } from '#notation';
 import { type Disk, type Environment, readTextIfExists } from '#platform';
+import { readMountedSettings } from './mounted-settings.ts';
 import type { SetUp } from './set-up.ts';
 
 const ownDirectory = '/data';
 /** The data directories of the images of Confluent and Apache Kafka, Bitnami and wurstmeister, and the defaults of Kafka itself. */
 const otherDirectories = ['/var/lib/kafka/data', '/bitnami/kafka/data', '/tmp/kraft-combined-logs', '/tmp/kafka-logs', '/kafka/kafka-logs'];
 
-/** The data directory of all commands in the image. A variable wins over the volumes. */
+/** The data directory of all commands in the image. A setting wins over the volumes. */
 export function findDataDirectory(disk: Disk, environment: Environment): string {
-  const configured = ['KAFKA_LOG_DIRS', 'KAFKA_CFG_LOG_DIRS', 'KAFKA_LOG_DIR', 'KAFKA_CFG_LOG_DIR'].flatMap((name) =>
-    splitList(environment[name]),
-  );
-  return configured[0] ?? findVolume(disk);
+  const inFile = readMountedSettings(disk)?.settings;
+  const read = (variable: string, name: string) =>
+    splitList(environment[`KAFKA_${variable}`] ?? environment[`KAFKA_CFG_${variable}`] ?? inFile?.get(name))[0];
+  return read('LOG_DIRS', 'log.dirs') ?? read('LOG_DIR', 'log.dir') ?? findVolume(disk);
 }
 
 export function fillDataDirectory(setUp: SetUp): void {

@@ -1,18 +1,17 @@
 import { brokerConfigs, checkConfig, listenerConfigDefinition } from '#metadata';
-import { decodeText, parseProperties, parsePropertyValue, splitList } from '#notation';
+import { parsePropertyValue, splitList } from '#notation';
 import type { Disk, Environment, UserError } from '#platform';
 import { KafkaError } from '#protocol';
-import { beforeBitnamiCopy, bitnamiDirectories, fillCertificates } from './certificates.ts';
+import { beforeBitnamiCopy, fillCertificates } from './certificates.ts';
 import { fillDataDirectory, refuseDataOfKafka } from './data-directory.ts';
 import { fillListeners, fillNodeId, refuseCommands, warnAboutLocalAddress } from './defaults.ts';
 import { type EnvironmentSettings, readEnvironment } from './environment.ts';
 import { fillLogins, jaasFilePattern } from './logins.ts';
+import { readMountedSettings } from './mounted-settings.ts';
 import { type MergedSettings, SetUp } from './set-up.ts';
 import { readFormattedUsers, runsInImage } from './status.ts';
 import { checkZooKeeperBroker, type ZooKeeperBroker } from './zookeeper.ts';
 
-/** The directories in which other images look for a server.properties of the user. */
-const settingsDirectories = ['/mnt/shared/config', ...bitnamiDirectories.toReversed(), '/opt/kafka/config'];
 const bitnamiScripts = '/docker-entrypoint-initdb.d';
 
 /** Variables of other images that are not settings. The files of this folder read them. */
@@ -92,9 +91,7 @@ function readOwnSettings(environment: Environment, disk: Disk, readsFile: boolea
     !(isContainer && oldAddressVariables.test(variable)) &&
     !(variable === 'KAFKA_OPTS' && jaasFilePattern.test(value));
   const { settings, variables, notes } = readEnvironment(Object.fromEntries(Object.entries(environment).filter(isSetting)));
-  const paths = readsFile ? settingsDirectories.map((directory) => `${directory}/server.properties`) : [];
-  const file = paths.find((path) => disk.stat(path) !== undefined);
-  const inFile = file === undefined ? new Map<string, string>() : parseProperties(decodeText(disk.readFile(file)));
+  const { file, settings: inFile = new Map<string, string>() } = (readsFile && readMountedSettings(disk)) || {};
   const all = new Map(inFile);
   // Other images copy the values into a properties file, so Compose files contain its escapes.
   for (const [name, value] of settings) all.set(name, isContainer ? parsePropertyValue(value) : value);

@@ -2,6 +2,7 @@ import { type Address, type Disk, type Environment, ignoreError, type Platform, 
 
 /** Files in /dev/shm are writable in a read-only container, and disappear when it restarts. deploy/docker/healthcheck.sh reads the first. */
 const healthFileOf = (id: number) => `/dev/shm/kafka-lite-cluster.health.${id}`;
+const brokersFile = '/dev/shm/kafka-lite-cluster.brokers';
 const addressFile = '/dev/shm/kafka-lite-cluster.address';
 const usersFile = '/dev/shm/kafka-lite-cluster.users';
 
@@ -13,14 +14,20 @@ export function runsInImage(environment: Environment): boolean {
   return environment['KAFKA_LITE_CONTAINER'] === 'true';
 }
 
-/** Lets the health check wait for the brokers of `up`, which start one after another. */
-export async function expectBrokers(disk: Disk, ids: readonly number[]): Promise<void> {
+/**
+ * Makes these brokers those of the container, so that the health check waits for them.
+ * @returns false if the container has other ones. A broker that a user tries with `docker exec` must not replace them
+ */
+export async function expectBrokers(disk: Disk, ids: readonly number[]): Promise<boolean> {
+  if ((readTextIfExists(disk, brokersFile) ?? ids.join()) !== ids.join()) return false;
+  await disk.replace(brokersFile, Buffer.from(ids.join())).catch(ignoreError);
   await Promise.all(ids.map((id) => saveHealth(disk, id, 'it has not started yet')));
+  return true;
 }
 
-/** Whether {@link expectBrokers} has named this broker. */
-export function isExpected(disk: Disk, id: number): boolean {
-  return disk.stat(healthFileOf(id)) !== undefined;
+/** Whether {@link expectBrokers} has accepted the brokers 1 to `count` of `up`. */
+export function expectsCluster(disk: Disk, count: number): boolean {
+  return readTextIfExists(disk, brokersFile) === Array.from({ length: count }, (_, index) => index + 1).join();
 }
 
 /**

@@ -2,7 +2,7 @@ import { hostname } from 'node:os';
 import { Broker, type BucketOptions, RejoinError, rolesOf } from '#broker';
 import { BucketError } from '#bucket';
 import type { BrokerCertificateFiles } from '#certificates';
-import { isExpected, reportHealth, runsInImage, saveBrokerAddress } from '#container/status.ts';
+import { expectBrokers, expectsCluster, reportHealth, runsInImage, saveBrokerAddress } from '#container/status.ts';
 import { createHttpListener } from '#http';
 import type { Description } from '#init';
 import { saveSettings } from '#migrate/graduate/saved-settings.ts';
@@ -274,8 +274,9 @@ function errorMessage(error: unknown): string {
 async function reportToContainer(settings: BrokerSettings, current: () => Promise<Broker>, asJson: boolean): Promise<void> {
   const { id, isSupervised } = settings;
   const platform = nodePlatform();
-  if (isSupervised && !isExpected(platform.disk, id)) return;
   const route = localRouteOf({ ...settings, port: (await current()).port });
+  const isOwn = isSupervised ? expectsCluster(platform.disk, settings.peers.length + 1) : await expectBrokers(platform.disk, [id]);
+  if (!isOwn) return;
   if (!isSupervised) await saveBrokerAddress(platform, formatAddress(route.listener), route);
   const findFailure = async () => {
     const { status } = await current();

@@ -1,5 +1,5 @@
-import { expectBrokers, readBrokerAddress, runsInImage, saveBrokerAddress } from '#container/status.ts';
-import { type Clock, nodePlatform, sleep } from '#platform';
+import { expectBrokers, runsInImage, saveBrokerAddress } from '#container/status.ts';
+import { type Clock, nodePlatform, type Platform, sleep } from '#platform';
 import { type PlannedBroker, type SupervisedBroker, superviseBrokers } from '#supervisor';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation, printNotice } from '../print.ts';
@@ -18,13 +18,7 @@ const reportIntervalMs = 15_000;
 export async function runUp(flags: UpFlags): Promise<ExitCode> {
   const platform = nodePlatform();
   const plan = await prepareCluster(flags, platform);
-  if (runsInImage(process.env) && readBrokerAddress(platform.disk) === undefined) {
-    await expectBrokers(
-      platform.disk,
-      plan.brokers.map(({ id }) => id),
-    );
-    await saveBrokerAddress(platform, plan.brokers.map(({ port }) => `localhost:${port}`).join());
-  }
+  if (runsInImage(process.env)) await reportToContainer(plan, flags, platform);
 
   const releaseProcess = keepProcessAlive();
   const { clock } = platform;
@@ -57,6 +51,16 @@ export async function runUp(flags: UpFlags): Promise<ExitCode> {
   } finally {
     releaseProcess();
   }
+}
+
+/** Tells the health check and the commands of this container about its brokers. */
+async function reportToContainer({ brokers }: ClusterPlan, { listen }: UpFlags, platform: Platform): Promise<void> {
+  const ids = brokers.map(({ id }) => id);
+  if (await expectBrokers(platform.disk, ids)) await saveBrokerAddress(platform, brokers.map(({ port }) => `localhost:${port}`).join());
+  if (listen === undefined)
+    printNotice(
+      'note: published ports do not reach these brokers. For that, add --listen=0.0.0.0 --advertise=localhost, and --secure or --insecure.',
+    );
 }
 
 /**

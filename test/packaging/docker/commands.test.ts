@@ -40,6 +40,12 @@ test('commands reach their broker, although it advertises a port that exists onl
     environment: { KAFKA_LISTENERS: 'PLAINTEXT://:9092', KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://localhost:29092' },
   });
 
+  // A second broker comes and goes.
+  await shell(
+    broker,
+    'kafka-lite-cluster broker --id=2 --port=9555 --memory > /tmp/out & until grep -q running /tmp/out; do sleep 0.1; done; kill $!',
+  );
+
   expect(await shell(broker, `${write} && ${read}`)).toBe('paid');
   expect(await shell(broker, 'kafka-lite-cluster doctor')).toMatch(/controller/i);
 });
@@ -77,8 +83,12 @@ test.each(['broker', 'up'])('`%s` names the chown command for a directory of roo
   await broker.untilHealthy();
 });
 
-test.each(['broker', 'up'])('`docker stop` right after the start of `%s` needs no SIGKILL', async (command) => {
-  const broker = await Container.run({ environment: insecure, command: [command] });
+test.each([
+  { command: ['broker'] },
+  { command: ['up'] },
+  { flags: ['--entrypoint=/etc/confluent/docker/run'] },
+])('`docker stop` right after the start needs no SIGKILL: %j', async (options) => {
+  const broker = await Container.run({ environment: insecure, ...options });
 
   await docker('stop', broker.name);
 

@@ -133,7 +133,9 @@ export class FileObjectStore implements ObjectStore {
       const failure = code === 'ENOSPC' || code === 'EDQUOT' ? 'full' : 'unavailable';
       if (!['EACCES', 'EPERM', 'EROFS', 'ENOTDIR'].includes(code))
         throw new ObjectStoreError(failure, `${what}: ${(error as Error).message}`, { cause: error });
-      const fix = code === 'ENOTDIR' ? 'Choose a directory' : 'Give this user access to the directory, and mount its disk for writing';
+      const user = process.getuid === undefined ? '' : `. This process has uid ${process.getuid()}`;
+      const fix =
+        code === 'ENOTDIR' ? 'Choose a directory' : `Give this user access to the directory, and mount its disk for writing${user}`;
       throw new ObjectStoreError('refused', `${what}: ${(error as Error).message}. ${fix}`, { cause: error });
     }
   }

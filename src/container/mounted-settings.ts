@@ -1,0 +1,12 @@
+import { decodeText, parseProperties } from '#notation';
+import type { Disk } from '#platform';
+import { bitnamiDirectories } from './certificates.ts';
+
+/** The directories in which other images look for a server.properties of the user. */
+const directories = ['/mnt/shared/config', ...bitnamiDirectories.toReversed(), '/opt/kafka/config'];
+
+/** Reads the server.properties that the user has mounted, if there is one. */
+export function readMountedSettings(disk: Disk): { file: string; settings: Map<string, string> } | undefined {
+  const file = directories.map((directory) => `${directory}/server.properties`).find((path) => disk.stat(path) !== undefined);
+  return file === undefined ? undefined : { file, settings: parseProperties(decodeText(disk.readFile(file))) };
+}
