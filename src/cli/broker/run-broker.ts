@@ -2,7 +2,7 @@ import { hostname } from 'node:os';
 import { Broker, type BucketOptions, RejoinError, rolesOf } from '#broker';
 import { BucketError } from '#bucket';
 import type { BrokerCertificateFiles } from '#certificates';
-import { isExpected, reportHealth, runsInImage, saveBrokerAddress } from '#container/status.ts';
+import { expectBrokers, expectsCluster, reportHealth, runsInImage, saveBrokerAddress } from '#container/status.ts';
 import { createHttpListener } from '#http';
 import type { Description } from '#init';
 import { saveSettings } from '#migrate/graduate/saved-settings.ts';
@@ -29,7 +29,7 @@ import {
 import { KafkaError } from '#protocol';
 import { ClusterMismatchError } from '#raft';
 import { LogDirectoryError } from '#storage';
-import { SupervisorConnection } from '#supervisor';
+import { containerMemoryPerBroker, SupervisorConnection } from '#supervisor';
 import { CliError } from '../cli-error.ts';
 import { withDiskAdvice } from '../disk-advice.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
@@ -171,14 +171,16 @@ async function stopBroker(broker: Broker, { id, directory }: BrokerSettings, sup
 }
 
 function createPlatform(
-  { directory, hosts, port, advertisedHost, advertisedPort = port, advertisesLocalAddress }: BrokerSettings,
+  { directory, hosts, port, peers, advertisedHost, advertisedPort = port, advertisesLocalAddress }: BrokerSettings,
   log: Logger,
   supervisor: SupervisorConnection | undefined,
 ): Platform {
   const platform = nodePlatform({ log });
   const network = supervisor?.network;
+  const memoryBytes = supervisor && containerMemoryPerBroker(peers.length + 1);
   return {
     ...platform,
+    ...(memoryBytes !== undefined && { memoryBytes }),
     auditOutput: stderrAuditOutput(),
     ...(directory === undefined && { disk: memoryDisk(), settingsDisk: platform.disk }),
     ...(!advertisesLocalAddress &&
@@ -272,8 +274,9 @@ function errorMessage(error: unknown): string {
 async function reportToContainer(settings: BrokerSettings, current: () => Promise<Broker>, asJson: boolean): Promise<void> {
   const { id, isSupervised } = settings;
   const platform = nodePlatform();
-  if (isSupervised && !isExpected(platform.disk, id)) return;
   const route = localRouteOf({ ...settings, port: (await current()).port });
+  const isOwn = isSupervised ? expectsCluster(platform.disk, settings.peers.length + 1) : await expectBrokers(platform.disk, [id]);
+  if (!isOwn) return;
   if (!isSupervised) await saveBrokerAddress(platform, formatAddress(route.listener), route);
   const findFailure = async () => {
     const { status } = await current();
