@@ -65,27 +65,31 @@ await docker('kill', '--signal=CONT', broker.name);
 await expect.poll(() => broker.exec(healthcheck)).toMatchObject({ code: 0 });
 });
 
-    test('a user of kafka-storage --add-scram can log in to the broker of kafka-server-start, with the login of a JAAS file', async () => {
+    test('users that tools add before kafka-server-start can log in, with the login of a JAAS file', async () => {
       const script = `set -e
     kafka-storage.sh format -t any -c server.properties --add-scram 'SCRAM-SHA-512=[name=app,password="s=1"]'
+    kafka-configs --zookeeper zookeeper:2181 --alter --user shop --add-config 'SCRAM-SHA-512=[password=long]'
+    kafka-configs --zookeeper zookeeper:2181 --alter --user shop --add-config 'SCRAM-SHA-256=[password=short]'
     exec kafka-server-start.sh /opt/kafka/config/server.properties --override listeners=SASL_PLAINTEXT://:9092`;
       const environment = { KAFKA_ADVERTISED_LISTENERS: 'SASL_PLAINTEXT://other:9092', KAFKA_SASL_ENABLED_MECHANISMS: 'SCRAM-SHA-512' };
       const broker = await Container.run({ flags: [hostname], command: ['bash', '-c', script], environment });
       await broker.untilHealthy();
       const write = (file: string, text: string) => docker('exec', broker.name, 'sh', '-c', `echo "$0" > ${file}`, text);
 await write('client.properties', 'security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-512');
-      const logIn = async (password: string) => {
-        await write('jaas', `KafkaClient { ScramLoginModule required username="app" password="${password}"; };`);
+      const logIn = async (password: string, user = 'app') => {
+        await write('jaas', `KafkaClient { ScramLoginModule required username="${user}" password="${password}"; };`);
         const tool = 'kafka-topics --bootstrap-server other:9092 --command-config client.properties --list';
         return broker.exec('env', 'KAFKA_OPTS=-Djava.security.auth.login.config=jaas', ...tool.split(' '));
       };
 
       expect(await logIn('s=1')).toMatchObject({ code: 0, stderr: '' });
+      expect(await logIn('long', 'shop')).toMatchObject({ code: 0, stderr: '' });
       expect(await logIn('wrong')).toMatchObject({ code: 1, stderr: expect.stringContaining('rejected') });
     });
 
     test('the entry point runs programs and our own commands', async () => {
       expect(await enter('sh', '-c', 'exit 7')).toMatchObject({ code: 7 });
+      expect(await enter('sh', '-c', 'read -ra words <<< "a b" && [[ $words == a ]]')).toMatchObject({ code: 0 });
       expect(await enter('--version')).toMatchObject({ code: 0, stdout: expect.stringMatching(/^\d+\.\d+/) });
       expect(await enter('tail', '--help')).toMatchObject({ code: 0, stdout: expect.stringContaining('kafka-lite-cluster tail') });
       expect(await enter('kafka-log-dirs.sh')).toMatchObject({ code: 1, stderr: expect.stringContaining('kafka-lite-cluster topic') });
