@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 import { resultWithin, SimulatedWorld, sleep } from '#platform';
+import { loadContainerSettings } from './load.ts';
+import type { BrokerStart } from './settings.ts';
 import { ZooKeeperPresence } from './zookeeper-presence.ts';
 
 const sized = (bytes: Buffer) => Buffer.concat([Buffer.of(0, 0, bytes.length >> 8, bytes.length & 0xff), bytes]);
@@ -77,4 +79,33 @@ test('a broker without an id finds another one at once if that one starts later'
   new ZooKeeperPresence(world.node('second').platform, 'keeper', 'A://b:1');
 
   expect(await world.finish(resultWithin(world.node('keeper').platform.clock, 5000, first.otherBroker))).toBe('A://b:1');
+});
+
+test.each([
+  { ids: [1, 2, 3], hasCluster: false, outcome: 'kafka-1:9092,kafka-2:9092,kafka-3:9092' },
+  { ids: [1, 2], hasCluster: false, outcome: 'refused' },
+  { ids: [1, 2], hasCluster: true, outcome: 'kafka-1:9092,kafka-2:9092' },
+])('brokers that need three replicas take their peers from ZooKeeper: %j', async ({ ids, hasCluster, outcome }) => {
+  const world = new SimulatedWorld({ seed: 1 });
+  await world.finish(startZooKeeper(world));
+  const load = async (id: number) => {
+    const { platform, disk } = world.node(`kafka-${id}`);
+    disk.makeDirectory('/data');
+    if (hasCluster) disk.append('/data/peers.json', Buffer.from('{}'));
+    await sleep(platform.clock, 4000 * id);
+    const environment = {
+      KAFKA_LITE_CONTAINER: 'true',
+      KAFKA_ZOOKEEPER_CONNECT: 'keeper',
+      KAFKA_BROKER_ID: `${id}`,
+      KAFKA_DEFAULT_REPLICATION_FACTOR: '3',
+    };
+    const merge: BrokerStart['merge'] = ({ settings, variables }) => ({ settings: new Map(settings), sources: variables });
+    const start: Partial<BrokerStart> = { environment, hostName: `kafka-${id}`, merge };
+    const { variables } = await loadContainerSettings(start as BrokerStart, platform);
+    return variables.settings.get('controller.quorum.bootstrap.servers')!.split(',').sort().join();
+  };
+
+  const outcomes = await world.finish(Promise.all(ids.map((id) => load(id).catch(() => 'refused'))), 90_000);
+
+  expect(outcomes).toEqual(ids.map(() => outcome));
 });

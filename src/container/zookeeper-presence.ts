@@ -22,6 +22,9 @@ export class ZooKeeperPresence {
   readonly #address: Address;
   readonly #prefix: string;
   readonly #node: string;
+  readonly #path: string;
+  /** The addresses in the latest list, by node. */
+  #addresses = new Map<string, string>();
   readonly #found = Promise.withResolvers<string>();
   readonly #registered = Promise.withResolvers<void>();
   /** Ends the current session, and resolves when its connection is closed. */
@@ -33,13 +36,15 @@ export class ZooKeeperPresence {
   /**
    * @param connect the value of `zookeeper.connect`. Brokers with different paths in it belong to different clusters
    * @param name identifies this broker, with its id. A broker without an id uses its address, which a restart may change
+   * @param address of the inter-broker listener, if this broker wants to join the others
    */
-  constructor(platform: Pick<Platform, 'network' | 'clock'>, connect: string, name: string) {
+  constructor(platform: Pick<Platform, 'network' | 'clock'>, connect: string, name: string, address?: string) {
     const [, host = '', port = '2181'] = /^\[?([^,/]*?)\]?(?::(\d+))?(?:[,/]|$)/.exec(connect) ?? [];
     this.#platform = platform;
     this.#address = { host, port: Number(port) };
     this.#prefix = `kafka-lite${encodeURIComponent(/\/.+/.exec(connect)?.[0] ?? '')}@`;
     this.#node = this.#prefix + encodeURIComponent(name);
+    this.#path = `/${this.#node}${address === undefined ? '' : `=${encodeURIComponent(address)}`}`;
     this.otherBroker = this.#found.promise;
     this.#connect();
   }
@@ -53,6 +58,19 @@ export class ZooKeeperPresence {
       await waitUpTo(clock, isStarting ? timeoutMs : pollIntervalMs, this.#registered.promise);
     };
     await waitUpTo(clock, timeoutMs, wait());
+  }
+
+  /**
+   * Waits until ZooKeeper lists `count` brokers. Each broker registers before it reads, so the later of two always sees the earlier one,
+   * and they cannot found two clusters.
+   * @returns the addresses of the others; fewer after the timeout, and none at once if this broker is not registered
+   */
+  async findPeers(count: number, timeoutMs: number): Promise<string[]> {
+    const { clock } = this.#platform;
+    const deadline = clock.monotonic() + timeoutMs;
+    if (!this.#addresses.has(this.#node)) return [];
+    while (this.#addresses.size < count && clock.monotonic() < deadline) await sleep(clock, pollIntervalMs / 10);
+    return [...this.#addresses].flatMap(([node, address]) => (node === this.#node ? [] : [address]));
   }
 
   /** Removes the node of this broker. Its next run may have another name, and would take the node for another broker. */
@@ -75,7 +93,7 @@ export class ZooKeeperPresence {
         return closed.promise;
       };
       const everyone = [int(1), int(allPermissions), sized('world'), sized('anyone')];
-      send(int(createOperation), int(createOperation), sized(`/${this.#node}`), sized(''), ...everyone, int(ephemeralFlag));
+      send(int(createOperation), int(createOperation), sized(this.#path), sized(''), ...everyone, int(ephemeralFlag));
       send(int(getChildrenOperation), int(getChildrenOperation), sized('/'), Buffer.of(0));
     };
     let received = Buffer.alloc(0);
@@ -104,9 +122,13 @@ export class ZooKeeperPresence {
 
   #readChildren(response: Buffer): void {
     const nodes = new Set<string>();
+    this.#addresses = new Map();
     // The names follow the id of the request, the last transaction, an error code and their number.
-    for (let position = 20; position + 4 <= response.length; )
-      nodes.add(response.toString('utf8', position + 4, (position += 4 + response.readUInt32BE(position))));
+    for (let position = 20; position + 4 <= response.length; ) {
+      const [node = '', address] = response.toString('utf8', position + 4, (position += 4 + response.readUInt32BE(position))).split('=');
+      nodes.add(node);
+      if (address !== undefined && node.startsWith(this.#prefix)) this.#addresses.set(node, unescapeName(address));
+    }
     this.#earlier ??= { nodes, expireAtMs: this.#platform.clock.monotonic() + expiryMs };
     for (const node of nodes) {
       if (node === this.#node) this.#registered.resolve();

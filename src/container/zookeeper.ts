@@ -1,4 +1,4 @@
-import type { UserError } from '#platform';
+import { isLoopback, type UserError } from '#platform';
 import type { SetUp } from './set-up.ts';
 
 const replicationSettings = [
@@ -8,7 +8,7 @@ const replicationSettings = [
   'min.insync.replicas',
 ];
 
-/** A broker that runs alone, but whose settings are for ZooKeeper. */
+/** A broker without peers, whose settings are for ZooKeeper. */
 export interface ZooKeeperBroker {
   /** The value of `zookeeper.connect`. */
   readonly connect: string;
@@ -16,13 +16,15 @@ export interface ZooKeeperBroker {
   readonly name: string;
   /** Whether its settings need other brokers. */
   readonly isOneOfSeveral: boolean;
+  /** For one of several that the others can reach: its inter-broker address, and how many brokers its settings need. */
+  readonly member: { readonly address: string; readonly count: number } | undefined;
   /** Returns the error for the case that ZooKeeper knows another broker. */
   readonly refuse: (other: string) => UserError;
 }
 
 /**
- * Refuses a broker that expects to find others through ZooKeeper. It would otherwise form a cluster of its own. One container sees only its
- * own settings, so a broker without evidence of others starts. Call it only for a broker without peers.
+ * Refuses a broker that expects others, which would otherwise form a cluster of its own. load.ts lifts the refusal if ZooKeeper names them.
+ * One container sees only its own settings, so a broker without evidence of others starts. Call it only for a broker without peers.
  * @returns undefined if the broker has no ZooKeeper
  */
 export function checkZooKeeperBroker(setUp: SetUp, hostName: string, isContainer: boolean): ZooKeeperBroker | undefined {
@@ -39,13 +41,17 @@ export function checkZooKeeperBroker(setUp: SetUp, hostName: string, isContainer
     refuseOneOfSeveral(setUp, `ZooKeeper also knows the broker ${other}`, hostName);
     return setUp.refusal()!;
   };
-  return { connect, name, isOneOfSeveral: evidence !== undefined, refuse };
+  const { host, port } = setUp.interBrokerAddress();
+  const factor = Math.max(...replicationSettings.map((setting) => Number(setUp.get(setting) ?? 1)));
+  const canJoin = evidence !== undefined && /^\d+$/.test(name) && !isLoopback(host || hostName);
+  const member = canJoin ? { address: `${host || hostName}:${port}`, count: factor > 1 ? factor : 3 } : undefined;
+  return { connect, name, isOneOfSeveral: evidence !== undefined, member, refuse };
 }
 
 function refuseOneOfSeveral(setUp: SetUp, evidence: string, hostName: string): void {
   const voters = setUp.variableOf('controller.quorum.voters');
   setUp.refuse(
-    `This broker seems to be one of several, because ${evidence}. Brokers cannot form a cluster through ZooKeeper here.`,
+    `This broker seems to be one of several, because ${evidence}. It could not join the others through ZooKeeper.`,
     '# Give each broker its own id, an empty volume, and the ids and inter-broker addresses of all brokers:',
     `${setUp.variableOf(setUp.own.has('broker.id') ? 'broker.id' : 'node.id')}: ${idOf(setUp)}`,
     `${voters}: ${ownVoter(setUp, hostName)},ID@HOST:PORT,...`,
