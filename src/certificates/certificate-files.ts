@@ -66,6 +66,11 @@ export class BrokerCertificateFiles {
     return this.#ticketSecret;
   }
 
+  /** Whether {@link handleStart} may still have to create the admin. */
+  get awaitsAdmin(): boolean {
+    return this.#files.find('newAdmin') !== undefined;
+  }
+
   /** Call this when the broker has opened its port. Resolves when the admin can log in, with the admin if this call has created it. */
   async handleStart(broker: Broker, platform: Platform): Promise<FirstAdmin | undefined> {
     void this.#keepRenewed(broker, platform);
@@ -74,7 +79,7 @@ export class BrokerCertificateFiles {
     const address = { host: advertisedHost, port: advertisedPort ?? broker.port };
     await this.#files.write('address', formatAddress(address));
     const isFirstVoter = () => this.#settings.id === Math.min(...broker.raft.voters.map(({ id }) => id));
-    const isFirstStart = this.#files.find('newAdmin') !== undefined;
+    const isFirstStart = this.awaitsAdmin;
     const admin = await createFirstAdmin(this.#files, broker, { ...platform, isFirstVoter });
     if (admin === undefined) {
       if (isFirstStart && isFirstVoter() && this.#files.find('clientSettings') === undefined) platform.log.warn({}, existingAdmin);

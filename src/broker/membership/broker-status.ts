@@ -67,6 +67,8 @@ export class BrokerStatus {
   awaitsInit = false;
   /** Why the init file cannot be applied at the moment. */
   initObstacle: string | undefined;
+  /** True while this broker has yet to create the admin of a new secure cluster. */
+  awaitsAdmin = false;
   /** Set when the broker has built its backup. */
   backup: Pick<BackupService, 'monitor' | 'displacement' | 'trouble'> | undefined;
   readonly catchUp: CatchUp;
@@ -108,6 +110,8 @@ export class BrokerStatus {
   findProbeFailure(): { status: 'not-ready' | 'isolated' | 'catching-up'; why: string } | undefined {
     const { ready, why } = this.readiness();
     if (!ready) return { status: 'not-ready', why };
+    // Fail the probe, because clients do not retry a rejected login.
+    if (this.awaitsAdmin) return { status: 'not-ready', why: 'the admin does not exist yet' };
     const isolation = this.explainIsolation();
     if (isolation !== undefined) return { status: 'isolated', why: isolation };
     // An orchestrator must replace the next broker only when this one is back in the ISRs.

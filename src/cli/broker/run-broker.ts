@@ -115,6 +115,7 @@ export async function runBroker(
     const serve = (run: Promise<Broker>): void =>
       void run.then(
         async (broker) => {
+          broker.status.awaitsAdmin = certificates?.awaitsAdmin ?? false;
           void lateRefusal?.then((refusal) => broker.stop().finally(() => reject(refusal)));
           supervisor?.notifyListening();
           void supervisor?.reportReadiness(broker.status);
@@ -128,6 +129,7 @@ export async function runBroker(
           // other brokers may start later.
           let ready = init === undefined && (await broker.whenReady(readinessTimeoutMs));
           const securing = certificates?.handleStart(broker, platform).then((admin) => {
+            broker.status.awaitsAdmin = false;
             if (admin !== undefined && supervisor === undefined) announceAdmin(admin, platform.log);
           });
           if (init !== undefined) {

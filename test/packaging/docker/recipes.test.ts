@@ -91,3 +91,13 @@ test('the containers of security.md form a cluster that serves the admin, and re
   const { stdout } = await admin.exec('curl', '-sk', '-o', '/dev/null', '-w', '%{http_code}', 'https://kafka-1:9092/v1/topics');
   expect(stdout).toBe('401');
 });
+
+test('a new secure broker is healthy only after it has created the admin', async () => {
+  const script = `kafka-lite-cluster broker --secure &
+    until /opt/kafka-lite-cluster/docker/healthcheck.sh > /dev/null; do kill -0 $!; done
+    ls /data/security/client.properties`;
+
+  const broker = await Container.run({ command: ['sh', '-ec', script] });
+
+  expect(await broker.exitCode(), await broker.logs()).toBe(0);
+});
