@@ -2,7 +2,7 @@
 
 import sys
 
-from testcontainers.kafka import KafkaContainer
+from testcontainers.community.kafka import KafkaContainer
 
 kafka = KafkaContainer(sys.argv[1])
 if sys.argv[2:] == ["kraft"]:
