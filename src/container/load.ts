@@ -48,5 +48,5 @@ async function joinOthers(
   const environment = { ...start.environment, KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: [member.address, ...peers].join() };
   const { variables, refusal } = readContainerSettings({ ...start, environment }, disk);
   if (refusal !== undefined) throw refusal;
-  return variables;
+  return { ...variables, notes: [...variables.notes, 'this broker still needs ZooKeeper to find its peers, until you set its voters.'] };
 }
