@@ -216,17 +216,19 @@ async function describeDirectories(cluster: Cluster, broker: number): Promise<Di
     cluster.send(broker, describeLogDirs, { topics: [] }, { timeoutMs: brokerTimeoutMs, channel: 'doctor' }),
   );
   const reportedBytes = (bytes: bigint) => (bytes < 0n ? undefined : Number(bytes));
-  return (response?.results ?? []).map(({ errorCode, logDir, totalBytes, usableBytes, isCordoned, hasSlowDisk, setAside, damagedRanges }) => ({
-    broker,
-    path: logDir,
-    isOffline: errorCode !== 'NONE',
-    isCordoned,
-    hasSlowDisk,
-    freeBytes: reportedBytes(usableBytes),
-    totalBytes: reportedBytes(totalBytes),
-    damagedRanges,
-    setAside: setAside.map((item) => ({ ...item, bytes: Number(item.bytes), timeMs: Number(item.timeMs) })),
-  }));
+  return (response?.results ?? []).map(
+    ({ errorCode, logDir, totalBytes, usableBytes, isCordoned, hasSlowDisk, setAside, damagedRanges }) => ({
+      broker,
+      path: logDir,
+      isOffline: errorCode !== 'NONE',
+      isCordoned,
+      hasSlowDisk,
+      freeBytes: reportedBytes(usableBytes),
+      totalBytes: reportedBytes(totalBytes),
+      damagedRanges,
+      setAside: setAside.map((item) => ({ ...item, bytes: Number(item.bytes), timeMs: Number(item.timeMs) })),
+    }),
+  );
 }
 
 /** Sends a request. Returns undefined if the broker responds with an error, for example because it does not support the API. */
