@@ -60,6 +60,9 @@ export function runAsNpm(command: string, timeoutMs: number): ReturnType<typeof 
 
 /** Returns the flags that the program of an npm script accepts. */
 export function flagsOfScript(name: string): ReadonlySet<string> {
+  const script = /^bash (\S+\.sh)/.exec(npmScripts[name]!)?.[1];
+  // A shell script lists its flags in its first comment.
+  if (script !== undefined) return new Set(flagsInText(/^(#.*\n)*/.exec(readFileSync(join(root, script), 'utf8'))![0]));
   const program = /\bnode (?:--\S+ )*(\S+\.ts)/.exec(npmScripts[name]!)?.[1];
   return program === undefined ? new Set() : flagsOfProgram(program);
 }
