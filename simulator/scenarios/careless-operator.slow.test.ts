@@ -128,6 +128,8 @@ test('a broker stops instead of following restored voters that lack its committe
     { kind: 'snapshot', hosts },
     work(nothing),
     { kind: 'work', how: 'clean-stop', hosts: restored },
+    // The last step starts all brokers, so let the wait of the cold start pass first.
+    { kind: 'snapshot', hosts },
     { kind: 'snapshot', hosts },
   ]);
 
