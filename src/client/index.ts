@@ -60,7 +60,7 @@ export { countOffsets, type LetterRange, type ResendResult, resendDeadLetters } 
 export type { Diagnosis } from './diagnosis/diagnose-groups.ts';
 export { diagnoseGroup, diagnoseListedGroups } from './diagnosis/diagnosed-groups.ts';
 export { causeNames, type LagCause } from './diagnosis/facts.ts';
-export { findCauses } from './diagnosis/rules.ts';
+export { judgeGroup } from './diagnosis/rules.ts';
 export { exactJson } from './exact-json.ts';
 export { inspectTransaction } from './groups/blocked-groups.ts';
 export { deleteGroup } from './groups/delete-group.ts';

@@ -1,6 +1,7 @@
 /** Feeds samples to a coordinator, and checks what the rules make of its facts. */
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { findCauses } from '#client';
+import { judgeGroup } from '#client';
 import { GroupHistories } from './group-histories.ts';
 import { isUnchanged, type MatchingFetch } from './partition-facts.ts';
 import { maxSamples } from './series.ts';
@@ -15,6 +16,9 @@ interface Row {
   readonly owner?: string | null;
   readonly fetches?: Partial<MatchingFetch>[];
   readonly isSubscribed?: boolean;
+  readonly isUnassigned?: boolean;
+  /** The age of the first unread record by its timestamp. Default: the time since the first sample. */
+  readonly lagMs?: number | null;
   readonly waitsForTransaction?: boolean;
 }
 
@@ -30,43 +34,49 @@ class Coordinator {
   /** Adds samples of a row per partition. @returns the causes after the last one, with notes in parentheses */
   sample(count: number, rowsAt: Row | ((index: number) => Row | Row[])): string[] {
     let causes: string[] = [];
-    for (let index = 0; index < count; index++) causes = this.#add([typeof rowsAt === 'function' ? rowsAt(index) : rowsAt].flat());
+    for (let index = 0; index < count; index++) {
+      const verdict = this.judgeAfter(10_000, [typeof rowsAt === 'function' ? rowsAt(index) : rowsAt].flat());
+      causes = verdict.causes.map(({ cause, level }) => (level === 'note' ? `(${cause})` : cause));
+    }
     return causes;
   }
 
-  #add(rows: readonly Row[]): string[] {
-    this.now += 10_000;
-    const partitions = rows.map(({ offset = 5, end = 100, start = 0, owner = 'first', ...row }, partition) => {
+  /** Advances the time, and takes a sample if one is due. */
+  judgeAfter(ms: number, rows: readonly Row[]) {
+    this.now += ms;
+    const partitions = rows.map(({ offset = 5, end = 100, start = 0, owner = 'first', lagMs = this.now - 9_999, ...row }, partition) => {
       const committedOffset = offset === null ? null : BigInt(offset);
       const previous = this.histories.partitionsOf('billing')[partition];
       const from = offset ?? (isUnchanged(previous, null) ? Number(previous.offset) : end);
       const firstRecord = Math.max(start, row.firstRecord ?? from);
       const lag = firstRecord < end ? BigInt(end - from) : 0n;
       const ends = { logStartOffset: BigInt(start), lastStableOffset: BigInt(end), logEndOffset: BigInt(end) };
-      const unread = { lag, lagMs: lag ? 600_000 : 0, firstUnreadOffset: BigInt(firstRecord) };
+      const unread = { lag, lagMs: lag === 0n ? 0 : lagMs, firstUnreadOffset: BigInt(firstRecord) };
       return {
         measured: { topic: 'orders', partition, ...ends, ...unread, waitsForTransaction: row.waitsForTransaction ?? false },
         committedOffset,
         owner: owner === null ? undefined : { memberId: owner, clientId: 'reader', host: 'here' },
         isSubscribed: row.isSubscribed,
+        isUnassigned: row.isUnassigned,
         fetches: (row.fetches ?? []).map((each) => ({ firstOffset: 0n, offset: 5n, limit: 100n, ageMs: 0, idleMs: 0, ...each })),
       };
     });
-    const clientIds = rows.some(({ owner, isSubscribed }) => owner !== null || isSubscribed === false) ? ['reader'] : [];
-    this.histories.addSamples([{ groupId: 'billing', clientIds, partitions }], []);
-    return findCauses({
-      ...{ groupId: 'billing', type: 'classic', coordinator: 1, members: clientIds.length, now: 0 },
+    const clientIds = rows.some(({ owner, isSubscribed }) => owner !== null || isSubscribed !== undefined) ? ['reader'] : [];
+    if (this.now % 10_000 === 0) this.histories.addSamples([{ groupId: 'billing', clientIds, partitions }], []);
+    return judgeGroup({
+      ...{ groupId: 'billing', type: 'classic', state: 'Stable', coordinator: 1, members: clientIds.length, now: 0 },
       offsets: partitions.flatMap(({ measured, committedOffset: currentOffset }) =>
         currentOffset === null ? [] : { ...measured, currentOffset },
       ),
       history: this.histories.describe('billing', 30),
       ...{ offlineReplicasOf: () => undefined, retentionOf: () => undefined, transactionOf: () => undefined, hasTransactions: () => true },
-    }).map(({ cause, level }) => (level === 'note' ? `(${cause})` : cause));
+    });
   }
 }
 
 const away = { ageMs: 40_000, idleMs: 40_000 };
 const atEnd = { offset: 100n };
+const unassigned = { offset: null, owner: null, isSubscribed: true, isUnassigned: true };
 const flow =
   (consumed: number, produced: number, backlog = 0) =>
   (index: number) => ({ offset: index * consumed, end: backlog + index * produced });
@@ -93,20 +103,103 @@ test.each<[string, number, Row | ((index: number) => Row | Row[]), string[]]>([
   ['no commit after a start at the end', 9, { offset: null, fetches: [{ ...atEnd, firstOffset: 100n }] }, []],
   ['no commit and no known fetch, while records arrive', 10, (index) => ({ offset: null, end: 100 + index }), ['never-committed']],
   ['a topic that the group has left', 9, { owner: null, isSubscribed: false }, ['(not-subscribed)']],
-  ['a transaction that has just ended', 9, (index) => ({ waitsForTransaction: index < 7, fetches: [away] }), []],
+  ['a transaction that has just ended', 9, (index) => ({ waitsForTransaction: index < 7, fetches: [away] }), ['unknown']],
   ['markers only', 9, { firstRecord: 100, fetches: [away] }, []],
   ['a consumer that keeps up', 9, flow(1_000, 1_000, 900), []],
   ['a slow consumer', 5, flow(100, 300), ['slow']],
+  ['a backlog that stays', 5, flow(97, 100, 3_000), ['slow']],
+  ['a paused partition', 5, (index) => [{ fetches: [away] }, flow(100, 100)(index)], ['not-fetched']],
+  ['a new partition without an owner', 2, unassigned, ['unassigned']],
+  ['an empty partition without an owner', 2, { ...unassigned, end: 0 }, ['(unassigned)']],
+  ['the pause within a cooperative rebalance', 1, unassigned, []],
+  [
+    'a first owner that starts at the end',
+    15,
+    (index) => (index < 4 ? unassigned : { offset: null, fetches: [{ ...atEnd, firstOffset: 100n }] }),
+    [],
+  ],
   ['a backlog that shrinks', 5, flow(100, 10, 5_000), ['(catching-up)']],
   ['a single burst', 6, (index) => ({ offset: index * 100, end: index < 1 ? 50 : 5_000 }), ['(catching-up)']],
   ['a busy key', 5, (index) => [flow(100, 300)(index), flow(10, 10)(index), flow(10, 10)(index)], ['hot-partition']],
   ['a connector that commits every minute', 18, (index) => ({ offset: index - (index % 6), end: index + 1, fetches: [atEnd] }), []],
-  ['a partition that waits for its turn', 8, (index) => [{ fetches: [away] }, flow(100, 100, 100)(index)], []],
+  ['a partition that waits for its turn', 8, (index) => [{ fetches: [away] }, flow(100, 100, 100)(index)], ['unknown']],
   ['deleted records that were seen', 4, (index) => ({ start: index < 3 ? 0 : 100 }), ['retention']],
   ['deleted offsets that were seen to be aborted', 4, (index) => ({ firstRecord: 100, start: index < 3 ? 0 : 100 }), []],
   ['deleted offsets that nobody has seen', 2, { start: 100 }, ['(retention)']],
 ])('the causes are correct for %s', (_, count, rows, expected) => {
   expect(new Coordinator().sample(count, rows)).toEqual(expected);
+});
+
+/** A stretch of the life of a partition. Only the first four fields decide how long records wait. */
+const phases = fc.record({
+  steps: fc.integer({ min: 1, max: 20 }),
+  produced: fc.constantFrom(0, 1, 97, 100, 5_000),
+  consumed: fc.constantFrom(0, 1, 97, 100, 103, Number.POSITIVE_INFINITY),
+  stepsPerCommit: fc.constantFrom(1, 2, 4, 12),
+  owner: fc.constantFrom('first', 'second', null),
+  isSubscribed: fc.constantFrom(true, false, undefined),
+  fetches: fc.constantFrom<Partial<MatchingFetch>[][]>([], [away], [{ offset: 10n ** 9n, limit: 10n ** 9n }]),
+  waitsForTransaction: fc.boolean(),
+  rebalances: fc.boolean(),
+});
+
+test('a group is behind, with a cause, whenever a record has waited beyond the threshold, and never before', () => {
+  const stepMs = 5_000;
+  const seen = { behind: 0, keepsUp: 0 };
+  const lives = fc.array(fc.array(phases, { minLength: 1, maxLength: 5 }), { minLength: 1, maxLength: 3 });
+  // Timestamps are right, a day old, or missing.
+  const property = fc.property(lives, fc.constantFrom(0, 86_400_000, null), (lives, skewMs) => {
+    const coordinator = new Coordinator();
+    const partitions = lives.map((life) => ({
+      plan: life.flatMap((phase) => Array<typeof phase>(phase.steps).fill(phase)),
+      ends: [0],
+      read: 0,
+      offset: 0,
+    }));
+    coordinator.sample(1, () => partitions.map(() => ({ offset: 0, end: 0 })));
+    for (let step = 1; step <= 50; step++) {
+      const rows = partitions.map((partition) => {
+        const { produced, consumed, stepsPerCommit, rebalances, isSubscribed, ...row } = partition.plan[step % partition.plan.length]!;
+        if (rebalances) coordinator.rebalance(1);
+        partition.read = Math.min(partition.ends.at(-1)!, partition.read + consumed);
+        if (step % stepsPerCommit === 0) partition.offset = partition.read;
+        partition.ends.push(partition.ends.at(-1)! + produced);
+        const { offset, ends } = partition;
+        const arrival = ends.findIndex((end) => end > offset);
+        const waitedMs = arrival < 0 ? 0 : (step - arrival) * stepMs;
+        const membership = isSubscribed !== undefined && { isSubscribed, isUnassigned: isSubscribed && row.owner === null };
+        return { ...row, ...membership, offset, end: ends.at(-1)!, waitedMs, lagMs: skewMs === null ? null : waitedMs + skewMs };
+      });
+
+      const { isBehind, causes } = coordinator.judgeAfter(stepMs, rows);
+
+      const waitedMs = Math.max(...rows.map((row) => row.waitedMs));
+      // Without a true timestamp, only the next sample shows that a record has arrived.
+      if (waitedMs >= 70_000 + (skewMs === 0 ? 0 : stepMs)) expect(isBehind).toBe(true);
+      if (waitedMs < 30_000) expect(isBehind).toBe(false);
+      if (isBehind) expect(causes).not.toEqual([]);
+      seen[isBehind ? 'behind' : 'keepsUp']++;
+    }
+  });
+
+  fc.assert(property, { numRuns: 200 });
+
+  expect(Math.min(seen.behind, seen.keepsUp)).toBeGreaterThan(1_000);
+});
+
+test.each([
+  { secondsPerCommit: 10, thresholdSeconds: 30 },
+  { secondsPerCommit: 60, thresholdSeconds: 70 },
+])('a group that has committed every $secondsPerCommit s is behind after $thresholdSeconds s', ({ secondsPerCommit, thresholdSeconds }) => {
+  const coordinator = new Coordinator();
+  for (let second = 1; second < 300; second++) {
+    const offset = Math.min(180, second - (second % secondsPerCommit));
+    const fetches = [{ offset: BigInt(second), limit: BigInt(second) }];
+
+    const { isBehind } = coordinator.judgeAfter(1_000, [{ offset, end: second + 1, lagMs: 1_000 * (second - offset), fetches }]);
+
+    expect(isBehind, `after ${second} s`).toBe(second >= 180 + thresholdSeconds);
+  }
 });
 
 test('a crash loop is stuck whether or not a consumer is in the group, until one gets past the offset', () => {

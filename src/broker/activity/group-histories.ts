@@ -16,8 +16,10 @@ const readerTimeoutMs = 3 * 60_000;
 /** A copy from another coordinator has to last for an election, and for the loading of the groups. */
 const maxCopyAgeMs = 2 * 60_000;
 
+type Membership = Pick<GroupHistory, 'awaitedMembers' | 'subscriptions'>;
+
 /** The state of a group at the time of a sample. */
-export interface GroupSample {
+export interface GroupSample extends Partial<Membership> {
   readonly groupId: string;
   /** The client id of each member. */
   readonly clientIds: readonly string[];
@@ -27,6 +29,7 @@ export interface GroupSample {
 interface TrackedGroup {
   readonly lags: Series;
   partitions: readonly PartitionFacts[];
+  membership: Membership;
   hadMembers: boolean;
   readWithoutMembersAt: number;
   throttles: GroupHistory['throttles'];
@@ -133,6 +136,8 @@ export class GroupHistories {
     return {
       groupId,
       samples: samples.filter(({ lag }) => !Number.isNaN(lag)),
+      sampleAgeMs: ageOf(this.#times.newest(1)[0]!),
+      ...group.membership,
       readsWithoutMembers: now - group.readWithoutMembersAt < readerTimeoutMs,
       rebalanceAgesMs: (this.#rebalances.get(idKey(groupId))?.times ?? []).map(ageOf).filter((ageMs) => ageMs < maxRebalanceAgeMs),
       throttles: group.throttles,
@@ -154,7 +159,8 @@ export class GroupHistories {
     const ageMs = Math.round(this.#clock.monotonic() - (newest?.at ?? 0));
     if (newest === undefined || ageMs > maxCopyAgeMs) return undefined;
     const history = newest.groups.get(groupId)!;
-    return { history: { ...history, rebalanceAgesMs: history.rebalanceAgesMs.map((age) => age + ageMs) }, ageMs };
+    const rebalanceAgesMs = history.rebalanceAgesMs.map((age) => age + ageMs);
+    return { history: { ...history, sampleAgeMs: history.sampleAgeMs + ageMs, rebalanceAgesMs }, ageMs };
   }
 
   #start({ groupId, clientIds }: GroupSample, copy: GroupHistory | undefined): TrackedGroup {
@@ -167,6 +173,7 @@ export class GroupHistories {
     return {
       lags: new Series(),
       partitions: copy?.partitions ?? [],
+      membership: { awaitedMembers: [], subscriptions: [] },
       hadMembers: clientIds.length > 0 || copy !== undefined,
       readWithoutMembersAt: copy?.readsWithoutMembers ? now : Number.NEGATIVE_INFINITY,
       throttles: [],
@@ -174,7 +181,12 @@ export class GroupHistories {
   }
 }
 
-function addSample(group: TrackedGroup, { clientIds, partitions }: GroupSample, now: number, interval: Interval): void {
+function addSample(
+  group: TrackedGroup,
+  { clientIds, partitions, awaitedMembers = [], subscriptions = [] }: GroupSample,
+  now: number,
+  interval: Interval,
+): void {
   const hasMembers = clientIds.length > 0;
   const before = new Map(group.partitions.map((facts) => [nameOf(facts), facts]));
   group.partitions = partitions.map((sample) => nextFacts(before.get(nameOf(sample.measured)), sample, interval));
@@ -184,5 +196,6 @@ function addSample(group: TrackedGroup, { clientIds, partitions }: GroupSample, 
   if (hasAdvanced && !hasMembers && !group.hadMembers && interval.rebalances === 0) group.readWithoutMembersAt = now;
   if (hasMembers) group.readWithoutMembersAt = Number.NEGATIVE_INFINITY;
   group.lags.add(committed.length === 0 ? Number.NaN : committed.reduce((sum, { lags }) => sum + lags.at(-1)!, 0));
+  group.membership = { awaitedMembers, subscriptions };
   group.hadMembers = hasMembers;
 }

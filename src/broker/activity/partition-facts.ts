@@ -1,9 +1,11 @@
 import type { Lag } from '#client/groups/lag.ts';
-import { awayAfterMs, type PartitionFacts } from '#protocol/extensions/group-history.ts';
+import { awayAfterMs, type PartitionFacts, sampleIntervalMs, slowestUsualCommitMs } from '#protocol/extensions/group-history.ts';
 
 const keptCommits = 3;
 const keptInputs = 12;
 const keptLags = 30;
+/** Enough samples to see the longest wait that does not make a group behind. */
+const keptEnds = slowestUsualCommitMs / sampleIntervalMs + 2;
 
 export type Owner = Omit<NonNullable<PartitionFacts['owner']>, 'isPresent'>;
 
@@ -30,6 +32,8 @@ export interface PartitionSample {
   readonly hasOwnerLeft?: boolean;
   /** Undefined if the group has no members, or is rebalancing. */
   readonly isSubscribed: boolean | undefined;
+  /** Whether a stable group has a subscriber for the partition, but no owner. */
+  readonly isUnassigned?: boolean | undefined;
   /** Undefined if the leader was not asked, or has not responded. */
   readonly fetches: readonly MatchingFetch[] | undefined;
 }
@@ -50,7 +54,9 @@ export function isUnchanged(previous: PartitionFacts | undefined, committedOffse
 /** Adds a sample to the facts about a group in a partition. */
 export function nextFacts(previous: PartitionFacts | undefined, sample: PartitionSample, interval: Interval): PartitionFacts {
   const { topic, partition, logEndOffset } = sample.measured;
-  const same = isUnchanged(previous, sample.committedOffset) ? previous : undefined;
+  // The first owner decides where a group without a commit starts.
+  const hasFirstOwner = previous?.isCommitted === false && previous.unassignedMs >= 0 && sample.owner !== undefined;
+  const same = isUnchanged(previous, sample.committedOffset) && !hasFirstOwner ? previous : undefined;
   const offset = sample.committedOffset ?? startOffsetOf(same, sample);
   const unread = countUnread(sample, offset, same?.offset === offset);
   const lag = sample.committedOffset === null ? Number.NaN : unread;
@@ -64,6 +70,9 @@ export function nextFacts(previous: PartitionFacts | undefined, sample: Partitio
     offset,
     isCommitted: sample.committedOffset !== null,
     endOffset: logEndOffset ?? -1n,
+    ends: endsOf(previous, logEndOffset, offset, interval),
+    unchangedMs: same === undefined ? 0 : same.unchangedMs + interval.elapsedMs,
+    unassignedMs: unassignedTimeOf(same, sample, interval),
     ...firstUnreadOf(same?.offset === offset ? same : undefined, sample.measured, offset),
     isSubscribed: sample.isSubscribed ?? previous?.isSubscribed ?? true,
     owner,
@@ -75,9 +84,31 @@ export function nextFacts(previous: PartitionFacts | undefined, sample: Partitio
   };
 }
 
+/** Keeps the ends that the group has not reached, and the one before them. */
+function endsOf(previous: PartitionFacts | undefined, logEndOffset: bigint | null, offset: bigint, { elapsedMs }: Interval) {
+  const earlier = (previous?.ends ?? []).map((end) => ({ offset: end.offset, ageMs: end.ageMs + elapsedMs }));
+  if (logEndOffset === null) return earlier;
+  const ends = [...earlier.filter((end) => end.offset <= logEndOffset), { offset: logEndOffset, ageMs: 0 }];
+  return ends.slice(
+    Math.max(
+      0,
+      ends.length - keptEnds,
+      ends.findLastIndex((end) => end.offset <= offset),
+    ),
+  );
+}
+
+/** A rebalance neither adds to this time nor ends it. */
+function unassignedTimeOf(same: PartitionFacts | undefined, { isUnassigned, owner }: PartitionSample, { elapsedMs }: Interval): number {
+  const earlierMs = same?.unassignedMs ?? -1;
+  if (isUnassigned) return earlierMs < 0 ? 0 : earlierMs + elapsedMs;
+  return owner === undefined ? earlierMs : -1;
+}
+
 /** Without a commit, only its first fetch shows where a consumer has started. What arrives later waits for it in any case. */
-function startOffsetOf(same: PartitionFacts | undefined, { fetches, measured }: PartitionSample): bigint {
+function startOffsetOf(same: PartitionFacts | undefined, { fetches, measured, isUnassigned }: PartitionSample): bigint {
   if (same !== undefined && same.waitingMs > 0) return same.offset;
+  if (isUnassigned && !same?.owner) return measured.logStartOffset ?? -1n;
   if (fetches?.length) return fetches.reduce((highest, { firstOffset }) => (firstOffset > highest ? firstOffset : highest), -1n);
   return same !== undefined && same.offset >= 0n ? same.offset : (measured.logEndOffset ?? -1n);
 }
@@ -120,14 +151,14 @@ function lastFetchOf(same: PartitionFacts, { fetches, owner, measured }: Partiti
 /** A consumer that hangs is removed from its group after a timeout. It still has the records, and keeps its connection. */
 function ownerOf(
   previous: PartitionFacts | undefined,
-  { owner }: PartitionSample,
+  { owner, isUnassigned }: PartitionSample,
   offset: bigint,
   fetch: PartitionFacts['fetch'] | undefined,
 ) {
   if (owner !== undefined) return { ...owner, isPresent: true };
   if (!previous?.owner) return null;
   const holdsRecords = !!fetch && fetch.ageMs >= awayAfterMs && (fetch.hadRecords || fetch.offset > offset);
-  return { ...previous.owner, isPresent: previous.owner.isPresent && holdsRecords };
+  return { ...previous.owner, isPresent: previous.owner.isPresent && holdsRecords && !isUnassigned };
 }
 
 function waitOf(

@@ -1,7 +1,6 @@
 import type { Cluster } from '#client';
-import { describeGroupsOf, type GroupMember } from '#client/groups/describe-groups.ts';
+import { type DescribedGroup, describeGroupsOf } from '#client/groups/describe-groups.ts';
 import { lagOf, type UnreadRecordCache } from '#client/groups/lag.ts';
-import { stripLeadingSlash } from '#client/groups/non-empty-group.ts';
 import { nameOf, type TopicPartition } from '#client/metadata.ts';
 import { startOffsetsOf } from '#client/share/share-offsets.ts';
 import type { GroupSnapshot } from '#coordinators';
@@ -10,6 +9,7 @@ import { getOrInsert, IdMap, ignoreError } from '#platform';
 import type { PartitionFacts } from '#protocol/extensions/group-history.ts';
 import { listCommittedOffsets } from '../groups/committed-offsets.ts';
 import { type GroupHistories, type GroupSample, maxGroupsWithHistory } from './group-histories.ts';
+import { listAwaitedMembers, listDifferentSubscriptions, listOwners, type OwnedPartition } from './member-facts.ts';
 import { isUnchanged, type MatchingFetch, type Owner } from './partition-facts.ts';
 import type { ReportReader } from './report-request.ts';
 
@@ -33,6 +33,7 @@ interface Row extends TopicPartition {
   readonly committedOffset: bigint | null;
   readonly shareLag?: bigint | undefined;
   owner?: Owner;
+  isUnassigned?: boolean;
   previous?: PartitionFacts;
 }
 
@@ -56,11 +57,14 @@ export async function sampleGroups(snapshots: readonly GroupSnapshot[], sources:
   return cluster.clock.scheduler.map(groups, ({ group, members, memberIds, rows }) => ({
     groupId: group.groupId,
     clientIds: members.map(({ clientId }) => clientId),
+    awaitedMembers: listAwaitedMembers(group, members, cluster.clock),
+    subscriptions: listDifferentSubscriptions(members),
     partitions: rows.map((row) => ({
       measured: lags[next++]!,
       committedOffset: row.committedOffset,
       shareLag: row.shareLag,
       owner: row.owner,
+      isUnassigned: row.isUnassigned,
       hasOwnerLeft: !memberIds.has(row.previous?.owner?.memberId ?? ''),
       isSubscribed: row.owner !== undefined || group.subscribesTo(row.topic),
       fetches: fetches.get(row),
@@ -79,15 +83,16 @@ async function listRows(snapshots: readonly GroupSnapshot[], { cluster, nodeId, 
   ]);
   const shareOffsets = new IdMap<string, NonNullable<typeof started>[number]['offsets']>();
   for (const { groupId, offsets } of started ?? []) shareOffsets.set(groupId, offsets);
-  const membersByGroup = new IdMap<string, readonly GroupMember[]>();
-  for (const { groupId, members } of described) membersByGroup.set(groupId, members);
+  const descriptions = new IdMap<string, DescribedGroup>();
+  for (const each of described) descriptions.set(each.groupId, each);
 
   let remaining = maxPartitions;
   const listed = await cluster.clock.scheduler.map(groups, (group) => {
-    const members = membersByGroup.get(group.groupId) ?? [];
+    const description = descriptions.get(group.groupId);
+    const members = description?.members ?? [];
     const offsets = shareOffsets.get(group.groupId) ?? listCommittedOffsets(group, image).map((each) => ({ ...each, lag: undefined }));
     const committed = offsets.map(({ topic, partition, offset, lag }) => ({ topic, partition, committedOffset: offset, shareLag: lag }));
-    const rows = joinRows(committed, group.type === 'share' ? [] : members, histories.partitionsOf(group.groupId)).filter(
+    const rows = joinRows(committed, listOwners(description, image), histories.partitionsOf(group.groupId)).filter(
       ({ topic, partition }) => image.topics.byName(topic)?.partitions[partition] !== undefined,
     );
     if (rows.length > remaining) return [];
@@ -97,14 +102,13 @@ async function listRows(snapshots: readonly GroupSnapshot[], { cluster, nodeId, 
   return listed.flat();
 }
 
-function joinRows(committed: readonly Row[], members: readonly GroupMember[], earlier: readonly PartitionFacts[]): Row[] {
+function joinRows(committed: readonly Row[], owners: Iterable<OwnedPartition>, earlier: readonly PartitionFacts[]): Row[] {
   const rows = new Map(committed.map((row) => [nameOf(row), row]));
   const rowOf = ({ topic, partition }: TopicPartition) => {
     const name = nameOf({ topic, partition });
     return getOrInsert(rows, name, () => ({ topic, partition, committedOffset: null }));
   };
-  for (const { memberId, clientId, host, partitions } of members)
-    for (const place of partitions ?? []) rowOf(place).owner = { memberId, clientId, host: stripLeadingSlash(host) };
+  for (const { owner, ...place } of owners) Object.assign(rowOf(place), { owner, isUnassigned: owner === undefined });
   for (const facts of earlier) {
     // A consumer that crashes before its first commit is mostly not in the group.
     const isAwaited =

@@ -86,16 +86,17 @@ function offsetsAsText(offsets: readonly GroupOffset[]): string {
 
 function membersAsText({ members }: DescribedGroup): string {
   if (members.length === 0) return '  No active members.\n';
-  const rows = members.map(({ memberId, instanceId, host, clientId, epoch, partitions }) => [
+  const rows = members.map(({ memberId, instanceId, host, clientId, epoch, subscription, partitions }) => [
     memberId,
     instanceId ?? '-',
     stripLeadingSlash(host),
     clientId,
     epoch === null ? '-' : String(epoch),
+    subscription === null ? '?' : subscription.toSorted().join(',') || '-',
     partitions === null ? '?' : String(partitions.length),
     partitions === null ? '?' : partitionsAsText(partitions),
   ]);
-  return formatTable(['MEMBER', 'INSTANCE', 'HOST', 'CLIENT', 'EPOCH', 'PARTITIONS', 'ASSIGNMENT'], rows, '  ');
+  return formatTable(['MEMBER', 'INSTANCE', 'HOST', 'CLIENT', 'EPOCH', 'SUBSCRIPTION', 'PARTITIONS', 'ASSIGNMENT'], rows, '  ');
 }
 
 /** Formats partitions by topic: `orders(0,1) payments(2)`. */

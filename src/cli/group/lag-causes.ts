@@ -20,6 +20,8 @@ function commandOf(groupId: string, { cause, topic, partition, offset, transacti
       return transactionalId === undefined
         ? ['transaction', 'find-hanging', `--topic=${topic}`]
         : ['transaction', 'describe', transactionalId];
+    case 'blocked-rebalance':
+    case 'unassigned':
     case 'rebalancing':
     case 'hot-partition':
       return ['group', 'describe', groupId, '--members'];

@@ -32,7 +32,7 @@ async function listGroupsWithLag(cluster: Cluster) {
   const counts = new Map(groups.flatMap(({ groupId, members }) => (members === null ? [] : [[groupId, members]])));
   const diagnosed = await diagnoseListedGroups(cluster, groups, counts);
   return groups.map(({ groupId, type, state, members, coordinator, protocolType }) => {
-    const { lag = null, lagSeconds = null, causes = [] } = diagnosed.get(groupId) ?? {};
-    return { group: groupId, type, state, members, coordinator, protocol: protocolType || null, lag, lagSeconds, causes };
+    const { lag = null, lagSeconds = null, isBehind = null, causes = [] } = diagnosed.get(groupId) ?? {};
+    return { group: groupId, type, state, members, coordinator, protocol: protocolType || null, lag, lagSeconds, isBehind, causes };
   });
 }

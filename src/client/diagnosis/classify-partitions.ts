@@ -2,6 +2,7 @@ import { awayAfterMs, type PartitionFacts, sampleIntervalMs } from '#protocol/ex
 import { hasWaitingRecords } from '../groups/lag.ts';
 import { nameOf } from '../metadata.ts';
 import type { GroupFacts, GroupPosition, LagCause } from './facts.ts';
+import type { LatePartition } from './late-partitions.ts';
 
 /** Records that have waited for less than this are normal: consumers commit every 5 s by default. */
 export const normalLagMs = 10_000;
@@ -16,6 +17,7 @@ const maxRestartGapMs = 6 * 60_000;
 const minTrendMs = 20_000;
 /** A consumer has a backlog if each commit leaves this much work. A healthy one leaves what arrives until the next sample. */
 const minBacklogMs = 15_000;
+const equalSpeedRatio = 0.9;
 
 /** The cause of the lag of a group in one partition. */
 export interface PartitionState {
@@ -31,12 +33,16 @@ export interface PartitionState {
 }
 
 /** Classifies each partition in which records wait, the longest wait first. Omits those that are fine, or about which nothing is known. */
-export function classifyPartitions(group: GroupFacts): PartitionState[] {
+export function classifyPartitions(group: GroupFacts, late: readonly LatePartition[]): PartitionState[] {
+  const lateNames = new Set(late.map(nameOf));
   const all = group.history?.partitions ?? [];
   const positions = new Map(group.offsets.map((position) => [nameOf(position), position]));
   const byTopic = Map.groupBy(all, ({ topic }) => topic);
   const inputs = new Map([...byTopic].map(([topic, each]) => [topic, sum(each.map(inputOf))]));
   const committers = new Set(all.flatMap((facts) => (hasJustCommitted(facts) ? [facts.owner?.memberId] : [])));
+  const active = new Set(
+    all.flatMap(({ commits, unchangedMs, owner }) => (commits.length > 0 && unchangedMs < awayAfterMs ? [owner?.memberId] : [])),
+  );
   const states = all.flatMap((facts): PartitionState[] => {
     const position = positions.get(nameOf(facts));
     const unread = facts.isCommitted ? position?.lag : facts.endOffset - facts.offset;
@@ -46,9 +52,11 @@ export function classifyPartitions(group: GroupFacts): PartitionState[] {
     const share = inputOf(facts) / inputs.get(facts.topic)!;
     const hotShare = others > 0 && share > 0.5 && share >= (3 * (1 - share)) / others ? share : undefined;
     const found = classify(group, facts, position, committers.has(facts.owner?.memberId));
-    if (found === undefined) return [];
+    if (found === undefined || (hasEqualSpeeds(found) && !lateNames.has(nameOf(facts)))) return [];
+    const isLeftOut = found.cause === 'slow-or-hung' && active.has(facts.owner?.memberId);
     const isHot = found.cause === 'slow' && hotShare !== undefined && group.type !== 'share';
-    return [{ ...found, ...(isHot && { cause: 'hot-partition' }), facts, unread: unread!, hotShare }];
+    const cause = isHot ? 'hot-partition' : isLeftOut ? 'not-fetched' : found.cause;
+    return [{ ...found, cause, facts, unread: unread!, hotShare }];
   });
   return states.sort((a, b) => b.facts.waitingMs - a.facts.waitingMs || Number(b.unread - a.unread));
 }
@@ -62,6 +70,7 @@ function classify(
   commitsOthers: boolean,
 ): Class | undefined {
   if (!facts.isSubscribed) return group.members === 0 ? undefined : { cause: 'not-subscribed' };
+  if (facts.unassignedMs >= 0) return undefined;
   // The facts are up to one sample old. In a share group, one long job holds back the start offset.
   const isAtRest = group.type !== 'share' && (!facts.isCommitted || facts.offset === position?.currentOffset);
   if (isAtRest && keepsRestarting(facts)) return { cause: 'stuck' };
@@ -99,8 +108,12 @@ function compareSpeeds(facts: PartitionFacts): Class | undefined {
   if (busyMs < minTrendMs || leastLag < (speeds.consumed * minBacklogMs) / 1000) return undefined;
   // A short pause lowers the speed of the consumer, so the backlog must also be large for the producers.
   if (facts.commits.at(-1)!.lag < (speeds.produced * minBacklogMs) / 1000) return undefined;
-  if (speeds.consumed < 0.9 * speeds.produced) return { cause: 'slow', ...speeds };
-  return speeds.produced < 0.9 * speeds.consumed ? { cause: 'catching-up', ...speeds } : undefined;
+  return { cause: speeds.produced < equalSpeedRatio * speeds.consumed ? 'catching-up' : 'slow', ...speeds };
+}
+
+/** Whether a backlog neither grows nor shrinks by more than the noise of the measurement. */
+export function hasEqualSpeeds({ cause, consumed, produced }: Class): boolean {
+  return cause === 'slow' && consumed! >= equalSpeedRatio * produced!;
 }
 
 /** Records per second: the average without the largest sample, which may be a single burst. A lasting rise counts at once. */

@@ -5,7 +5,7 @@ import { FakeCluster } from '../testing.ts';
 import { diagnoseGroups } from './diagnose-groups.ts';
 
 test.each([
-  { isolation: 'read_uncommitted', expected: [] },
+  { isolation: 'read_uncommitted', expected: ['unknown'] },
   { isolation: 'read_committed', expected: ['open-transaction'] },
 ])('a share group with $isolation at an open transaction has the causes $expected', async ({ isolation, expected }) => {
   const cluster = new FakeCluster();
@@ -20,7 +20,14 @@ test.each([
   };
   cluster.intercept = ({ api }) => responses[api];
   const [lag] = await lagOf(cluster, [{ topic: 'orders', partition: 0, offset: 0n }]);
-  const group = { groupId: 'packers', type: 'share', coordinator: 1, members: 1, offsets: [{ ...lag!, currentOffset: 0n }] };
+  const group = {
+    groupId: 'packers',
+    type: 'share',
+    state: 'Stable',
+    coordinator: 1,
+    members: 1,
+    offsets: [{ ...lag!, currentOffset: 0n }],
+  };
 
   const [diagnosis] = await diagnoseGroups(cluster, [group]);
 

@@ -8,8 +8,8 @@ import { hasWaitingRecords } from '../groups/lag.ts';
 import { nameOf } from '../metadata.ts';
 import { describeTransactionsOfProducers } from '../transactions/describe-transactions.ts';
 import { findOpenTransactions, listProducers } from '../transactions/open-transactions.ts';
-import { type GroupFacts, type GroupPosition, type GroupToDiagnose, isBlocked, isOvertaken, type LagCause } from './facts.ts';
-import { findCauses } from './rules.ts';
+import { type GroupFacts, type GroupPosition, type GroupToDiagnose, isBlocked, isOvertaken, type Verdict } from './facts.ts';
+import { judgeGroup } from './rules.ts';
 
 /** A diagnosis is needed most when brokers are down. It omits the facts that it cannot get quickly. */
 const requestTimeoutMs = 3_000;
@@ -17,15 +17,13 @@ const requestTimeoutMs = 3_000;
 const defaultSamples = 30;
 const groupsPerRequest = 100;
 
-export interface Diagnosis {
-  /** Empty if the group is not behind, or if the reason is unknown. */
-  readonly causes: LagCause[];
+export interface Diagnosis extends Verdict {
   /** Undefined in Apache Kafka, and in the first seconds of a group. */
   readonly history: GroupHistory | undefined;
 }
 
 /**
- * Answers why groups are behind. The console, `group describe`, `doctor` and the HTTP API all use this function.
+ * Answers whether groups are behind, and why. The console, `group describe`, `doctor` and the HTTP API all use this function.
  * Without a history, as in Apache Kafka, it says nothing about what the consumers do.
  * @param maxSamples length of the returned history
  * @returns the diagnoses in the order of `givenGroups`
@@ -49,7 +47,7 @@ export async function diagnoseGroups(
   const now = cluster.clock.now();
   return cluster.clock.scheduler.map(groups, (group) => {
     const history = histories.get(group.groupId);
-    return { causes: findCauses({ ...group, now, history, offlineReplicasOf, retentionOf, transactionOf, hasTransactions }), history };
+    return { ...judgeGroup({ ...group, now, history, offlineReplicasOf, retentionOf, transactionOf, hasTransactions }), history };
   });
 }
 

@@ -3,23 +3,28 @@ import { hasWaitingRecords, type Lag } from '../groups/lag.ts';
 import type { DescribedTransaction } from '../transactions/describe-transactions.ts';
 import type { OpenTransaction } from '../transactions/open-transactions.ts';
 
-/** The causes of lag, the most specific first. */
+/** The causes of lag. What the cluster knows for certain comes before what it infers. */
 export const causeNames = [
   'offline-partition',
   'retention',
   'open-transaction',
+  'blocked-rebalance',
+  'unassigned',
   'stuck',
   'rebalancing',
   'no-members',
   'throttled',
   'never-committed',
+  'not-fetched',
   'slow-or-hung',
   'no-commits',
   'no-progress',
   'hot-partition',
   'slow',
   'catching-up',
+  'unknown',
   'not-subscribed',
+  'different-subscriptions',
 ] as const;
 
 /** One answer to the question why a group is behind. */
@@ -38,6 +43,14 @@ export interface LagCause {
   readonly transactionalId?: string;
 }
 
+/** Whether a group is behind, and why. */
+export interface Verdict {
+  /** Records have waited for too long, cannot be read, or are being lost. Each list of groups that are behind uses only this. */
+  readonly isBehind: boolean;
+  /** Problems first. Never empty if the group is behind. A cause can appear before the group is behind. */
+  readonly causes: LagCause[];
+}
+
 /** The position of a group in one partition. */
 export interface GroupPosition extends Lag {
   readonly currentOffset: bigint | null;
@@ -47,6 +60,8 @@ export interface GroupPosition extends Lag {
 export interface GroupToDiagnose {
   readonly groupId: string;
   readonly type: string;
+  /** As Kafka's tools show it, such as Stable. */
+  readonly state: string;
   readonly coordinator: number;
   /** Number of members. Null if unknown. */
   readonly members: number | null;

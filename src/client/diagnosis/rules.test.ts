@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { GroupHistory } from '#protocol/extensions/group-history.ts';
 import type { GroupFacts, GroupPosition } from './facts.ts';
-import { findCauses } from './rules.ts';
+import { judgeGroup } from './rules.ts';
 
 const behind: GroupPosition = {
   topic: 'orders',
@@ -23,16 +23,16 @@ interface Situation extends Partial<Omit<GroupFacts, 'history'>> {
 
 function causesOf({ position, history, ...facts }: Situation): string[] {
   const quiet = { groupId: 'billing', samples: [], readsWithoutMembers: false, rebalanceAgesMs: [], partitions: [], throttles: [] };
-  return findCauses({
-    ...{ groupId: 'billing', type: 'classic', coordinator: 1, members: 1, now: 0 },
+  return judgeGroup({
+    ...{ groupId: 'billing', type: 'classic', state: 'Stable', coordinator: 1, members: 1, now: 0 },
     offsets: [{ ...behind, ...position }],
-    history: history && { ...quiet, ...history },
+    history: history && { ...quiet, sampleAgeMs: 0, awaitedMembers: [], subscriptions: [], ...history },
     offlineReplicasOf: () => undefined,
     retentionOf: () => undefined,
     transactionOf: () => undefined,
     hasTransactions: () => false,
     ...facts,
-  }).map(({ cause, level }) => (level === 'note' ? `(${cause})` : cause));
+  }).causes.map(({ cause, level }) => (level === 'note' ? `(${cause})` : cause));
 }
 
 const reading = (waitingMs: number) => [
@@ -40,19 +40,26 @@ const reading = (waitingMs: number) => [
     ...{ topic: 'orders', partition: 0, offset: 100n, isCommitted: true, endOffset: 200n, emptyUpTo: 100n, hasSeenRecord: true },
     ...{ isSubscribed: true, owner: null, fetch: null, waitingMs, ownedMs: 0, restarts: 0, lastRestartAgeMs: 0 },
     ...{ commits: [{ consumed: 500, busyMs: 10_000, lag: 100 }], inputs: [50], lags: [100] },
+    ...{ ends: [{ offset: 100n, ageMs: 10_000 + waitingMs }], unchangedMs: waitingMs, unassignedMs: -1 },
   },
 ];
+const awaiting = (waitedMs: number) => ({
+  awaitedMembers: [{ memberId: 'a', clientId: 'old', host: 'here', waitedMs, timeoutMs: 300_000 }],
+});
 const retention = (retentionMs: number, retentionBytes: number) => () => ({ retentionMs, retentionBytes, sizeBytes: 2_000 });
 
 test.each<[string, Situation, string[]]>([
   ['an empty group with records to read', { members: 0 }, ['no-members']],
   ['the group that remembers resent dead letters', { members: 0, groupId: 'resend-of-orders' }, ['(no-members)']],
   ['an empty group whose lag is a transaction marker', { members: 0, position: { lag: 0n, lagMs: 0 } }, []],
-  ['a reader that commits without being a member', { members: 0, history: { readsWithoutMembers: true } }, []],
-  ['a group with members, as Apache Kafka describes it', {}, []],
+  ['a reader that commits without being a member', { members: 0, history: { readsWithoutMembers: true } }, ['unknown']],
+  ['a group with members, as Apache Kafka describes it', {}, ['unknown']],
   ['four recent rebalances', { history: { rebalanceAgesMs: [40_000, 30_000, 20_000, 10_000] } }, ['rebalancing']],
   ['a rebalance every four minutes', { history: { rebalanceAgesMs: [840_000, 600_000, 360_000, 120_000] } }, ['rebalancing']],
-  ['a deployment five minutes ago', { history: { rebalanceAgesMs: [330_000, 320_000, 310_000, 300_000] } }, []],
+  ['a deployment five minutes ago', { history: { rebalanceAgesMs: [330_000, 320_000, 310_000, 300_000] } }, ['unknown']],
+  ['a rebalance that waits', { state: 'PreparingRebalance', history: awaiting(20_000) }, ['blocked-rebalance']],
+  ['a rebalance that has just begun', { state: 'PreparingRebalance', history: awaiting(3_000) }, ['unknown']],
+  ['a rebalance that has ended since the sample', { history: awaiting(20_000) }, ['unknown']],
   ['an old transaction', { position: { waitsForTransaction: true } }, ['open-transaction']],
   [
     'a transaction before the first commit',
@@ -61,17 +68,17 @@ test.each<[string, Situation, string[]]>([
   ],
   ['a new transaction', { position: { waitsForTransaction: true, lagMs: 100 } }, []],
   ['a new transaction before an empty group', { members: 0, position: { waitsForTransaction: true, lagMs: 1 } }, ['no-members']],
-  ['records near retention.ms', { retentionOf: retention(700_000, -1) }, ['retention']],
+  ['records near retention.ms', { retentionOf: retention(700_000, -1) }, ['retention', 'unknown']],
   ['new records with old timestamps', { retentionOf: retention(700_000, -1), history: { partitions: reading(0) } }, []],
   [
     'old records in a partition that rests',
     { retentionOf: retention(700_000, -1), history: { partitions: reading(20_000) } },
     ['retention'],
   ],
-  ['records near retention.bytes', { retentionOf: retention(-1, 1_100) }, ['retention']],
-  ['records far from both limits', { retentionOf: retention(7_000_000, 2_000) }, []],
-  ['an offset before the start of the log', { position: { logStartOffset: 150n } }, ['retention']],
-  ['an offset at a deleted transaction marker', { position: { logStartOffset: 101n } }, []],
+  ['records near retention.bytes', { retentionOf: retention(-1, 1_100) }, ['retention', 'unknown']],
+  ['records far from both limits', { retentionOf: retention(7_000_000, 2_000) }, ['unknown']],
+  ['an offset before the start of the log', { position: { logStartOffset: 150n, lagMs: 1 } }, ['retention']],
+  ['an offset at a deleted transaction marker', { position: { logStartOffset: 101n, lagMs: 1 } }, []],
 ])('the causes are correct for %s', (_, situation, expected) => {
   expect(causesOf(situation)).toEqual(expected);
 });

@@ -1,9 +1,17 @@
 import { formatBrokerIds, formatBytes, formatDuration, pluralize, resendGroupOf } from '#notation';
-import { awayAfterMs, type PartitionFacts } from '#protocol/extensions/group-history.ts';
+import { awayAfterMs, type PartitionFacts, slowestUsualCommitMs } from '#protocol/extensions/group-history.ts';
 import { hasWaitingRecords } from '../groups/lag.ts';
 import { nameOf } from '../metadata.ts';
-import { classifyPartitions, hasJustCommitted, minStallMs, normalLagMs, type PartitionState } from './classify-partitions.ts';
-import { causeNames, type GroupFacts, type GroupPosition, isBlocked, isOvertaken, type LagCause } from './facts.ts';
+import {
+  classifyPartitions,
+  hasEqualSpeeds,
+  hasJustCommitted,
+  minStallMs,
+  normalLagMs,
+  type PartitionState,
+} from './classify-partitions.ts';
+import { causeNames, type GroupFacts, type GroupPosition, isBlocked, isOvertaken, type LagCause, type Verdict } from './facts.ts';
+import { findLatePartitions, type LatePartition } from './late-partitions.ts';
 
 /** A group is about to lose records when it has used this share of the retention. */
 const retentionShare = 0.8;
@@ -14,14 +22,15 @@ const minHarmlessRebalances = 10;
 const minUnusedMs = 60 * 60_000;
 /** A quota delays a fetch by seconds. A longer absence has a cause of its own. */
 const maxThrottledMs = 60_000;
-/** Kafka Connect commits once per minute. */
-const slowestUsualCommitMs = 70_000;
+const maxNamedTopics = 5;
 
 type Finding = Omit<LagCause, 'cause' | 'level'> & Partial<Pick<LagCause, 'level'>>;
 
 interface Situation extends GroupFacts {
   /** The partitions with committed offsets in which records wait for a subscriber, the longest wait first. */
   readonly waiting: readonly GroupPosition[];
+  /** The partitions in which records have waited too long for a subscriber, the longest wait first. */
+  readonly late: readonly LatePartition[];
   readonly states: readonly PartitionState[];
   factsOf(position: GroupPosition): PartitionFacts | undefined;
 }
@@ -33,23 +42,29 @@ const rules: Record<LagCause['cause'], Rule> = {
   'offline-partition': findOfflinePartition,
   retention: (group) => findDeletedRecords(group) ?? findExpiringRecords(group),
   'open-transaction': findOpenTransaction,
+  'blocked-rebalance': findBlockedRebalance,
+  unassigned: findUnassignedPartitions,
   stuck: perPartition(describeRestarts),
   rebalancing: findRebalances,
   'no-members': findNoMembers,
   throttled: findThrottling,
   'never-committed': perPartition(describeFirstWait),
+  'not-fetched': perPartition(describeLeftOut),
   'slow-or-hung': perPartition(describeAbsence),
   'no-commits': perPartition(describeMissingCommits),
   'no-progress': perPartition(describeStall),
   'hot-partition': perPartition(describeHotPartition),
   slow: describeSlowness,
   'catching-up': describeCatchingUp,
+  unknown: describeUnexplained,
   'not-subscribed': perPartition(describeUnsubscribed),
+  'different-subscriptions': findDifferentSubscriptions,
 };
 
-const causesOfConsumers = causeNames.slice(causeNames.indexOf('never-committed'), causeNames.indexOf('not-subscribed'));
+const causesOfConsumers = causeNames.slice(causeNames.indexOf('never-committed'), causeNames.indexOf('unknown'));
 /** The causes that are only consequences of another one. */
 const explainedBy: Partial<Record<LagCause['cause'], readonly LagCause['cause'][]>> = {
+  'blocked-rebalance': causesOfConsumers,
   stuck: ['rebalancing', 'no-members'],
   rebalancing: ['no-members', ...causesOfConsumers],
   throttled: causesOfConsumers.filter((cause) => cause !== 'slow-or-hung'),
@@ -57,8 +72,18 @@ const explainedBy: Partial<Record<LagCause['cause'], readonly LagCause['cause'][
   slow: ['catching-up'],
 };
 
-/** Returns why a group is behind: problems first, and the most specific of them first. */
-export function findCauses(facts: GroupFacts): LagCause[] {
+/** Decides whether a group is behind, and then looks for the reasons. */
+export function judgeGroup(facts: GroupFacts): Verdict {
+  const late = findLatePartitions(facts);
+  const causes = findCauses(facts, late);
+  // No wait can be measured for records that are unreadable or gone.
+  const hasUnreachableRecords = causes.some(
+    ({ cause, level }) => level === 'problem' && (cause === 'offline-partition' || cause === 'retention'),
+  );
+  return { isBehind: late.length > 0 || hasUnreachableRecords, causes };
+}
+
+function findCauses(facts: GroupFacts, allLate: readonly LatePartition[]): LagCause[] {
   const known = new Map(facts.history?.partitions.map((each) => [nameOf(each), each]));
   const factsOf = (position: GroupPosition) => known.get(nameOf(position));
   const isWanted = (position: GroupPosition) => facts.members === 0 || factsOf(position)?.isSubscribed !== false;
@@ -76,16 +101,24 @@ export function findCauses(facts: GroupFacts): LagCause[] {
         nextStep: `Resend the others on the page of the topic, or with "topic resend ${topic}".`,
       },
     ];
-  const group = { ...facts, offsets, waiting, states: classifyPartitions(facts), factsOf };
+  const states = classifyPartitions(facts, allLate);
+  const abandoned = new Set(states.flatMap((state) => (state.cause === 'not-subscribed' ? [nameOf(state.facts)] : [])));
+  const group = { ...facts, offsets, waiting, late: allLate.filter((each) => !abandoned.has(nameOf(each))), states, factsOf };
   const causes: LagCause[] = [];
   for (const cause of causeNames) {
-    if (causes.some((found) => explainedBy[found.cause]?.includes(cause))) continue;
+    if (causes.some((found) => explains(found, cause))) continue;
     const minAwayMs = cause === 'slow-or-hung' && causes.some((found) => found.cause === 'throttled') ? maxThrottledMs : 0;
-    const states = group.states.filter((state) => state.cause === cause && (state.facts.fetch?.ageMs ?? 0) >= minAwayMs);
-    const finding = rules[cause](group, states);
+    const matching = states.filter((state) => state.cause === cause && (state.facts.fetch?.ageMs ?? 0) >= minAwayMs);
+    const finding = rules[cause](group, matching);
     if (finding !== undefined) causes.push({ cause, level: 'problem', ...finding });
   }
   return [...causes.filter(({ level }) => level === 'problem'), ...causes.filter(({ level }) => level === 'note')];
+}
+
+function explains(found: LagCause, cause: LagCause['cause']): boolean {
+  if (cause !== 'unknown') return explainedBy[found.cause]?.includes(cause) ?? false;
+  // Retention is a consequence of lag, and an idle partition without an owner causes none.
+  return found.cause !== 'retention' && !(found.cause === 'unassigned' && found.level === 'note');
 }
 
 function findOfflinePartition(facts: GroupFacts): Finding | undefined {
@@ -181,9 +214,63 @@ function findOpenTransaction(facts: GroupFacts): Finding | undefined {
   };
 }
 
-function findRebalances({ history, waiting }: Situation): Finding | undefined {
+function findBlockedRebalance({ state, members, history }: Situation): Finding | undefined {
+  const [first, ...others] = history?.awaitedMembers.filter(({ waitedMs }) => waitedMs >= normalLagMs) ?? [];
+  if (first === undefined || state === 'Stable' || members === 0) return undefined;
+  const also = others.length === 0 ? '' : ` It also waits for ${others.map((owner) => clientOf({ owner })).join(', ')}.`;
+  return {
+    title: 'A rebalance waits for a member',
+    evidence: `The rebalance has waited ${duration(first.waitedMs + history!.sampleAgeMs)} for ${clientOf({ owner: first })} (member ${first.memberId}).${also} The rebalance timeout is ${duration(first.timeoutMs)}.`,
+    nextStep:
+      'Look at the log of that consumer, and restart it if it hangs. If its process has ended, the rebalance continues after its session timeout.',
+  };
+}
+
+function findUnassignedPartitions(group: Situation): Finding | undefined {
+  const unassigned = unassignedPartitionsOf(group).sort((a, b) => b.waitingMs - a.waitingMs);
+  const [first] = unassigned;
+  if (first === undefined) return undefined;
+  const byTopic = Array.from(
+    Map.groupBy(unassigned, ({ topic }) => topic),
+    ([topic, all]) => (all.length === 1 ? nameOf(all[0]!) : `${all.length} partitions of ${topic}`),
+  );
+  return {
+    level: first.waitingMs < 0 ? 'note' : 'problem',
+    title: 'Partitions without an owner',
+    evidence: `For ${duration(first.unassignedMs)}, the group has not assigned ${listSome(byTopic.slice(0, maxNamedTopics), byTopic.length)} to a member that subscribes to the topic.`,
+    nextStep:
+      group.history!.subscriptions.length > 0
+        ? 'Subscribe all members to the same topics, or give each service its own group id. A new group starts at auto.offset.reset.'
+        : 'If the partitions are new, wait for metadata.max.age.ms (5 min), or restart a consumer. Otherwise, check the assignor, and whether the consumers may describe the topic.',
+    topic: first.topic,
+    partition: first.partition,
+  };
+}
+
+/** One sample is not enough, because a cooperative rebalance has two rounds. */
+function unassignedPartitionsOf({ members, history }: Situation): PartitionFacts[] {
+  return members === 0 ? [] : (history?.partitions.filter(({ unassignedMs, isSubscribed }) => unassignedMs > 0 && isSubscribed) ?? []);
+}
+
+function findDifferentSubscriptions(group: Situation): Finding | undefined {
+  const subscriptions = group.history?.subscriptions ?? [];
+  if (subscriptions.length === 0 || group.late.length + unassignedPartitionsOf(group).length === 0) return undefined;
+  const sentences = subscriptions.map(({ clientId, members, topics, topicCount }) => {
+    const verb = members === 1 ? 'subscribes' : `and ${pluralize(members - 1, 'other member')} subscribe`;
+    return `Client ${JSON.stringify(clientId)} ${verb} to ${listSome(topics, topicCount) || 'nothing'}.`;
+  });
+  return {
+    level: 'note',
+    title: 'Members have different subscriptions',
+    evidence: sentences.join(' '),
+    nextStep:
+      'Check whether two services share this group id by mistake. Kafka allows it, but kafkajs assigns only the topics of one member.',
+  };
+}
+
+function findRebalances({ history, late }: Situation): Finding | undefined {
   const ages = history?.rebalanceAgesMs ?? [];
-  const isBehind = waiting.length > 0 && (waiting[0]!.lagMs ?? minStallMs) >= minStallMs;
+  const isBehind = late.length > 0;
   if (ages.length < minRebalances) return undefined;
   const [oldestMs, newestMs] = [ages[0]!, ages.at(-1)!];
   // A start and a later failover are only two occasions, however many rebalances each takes.
@@ -269,6 +356,14 @@ function describeFirstWait(state: PartitionState): Finding {
   };
 }
 
+function describeLeftOut(state: PartitionState): Finding {
+  return {
+    title: 'A partition is not fetched',
+    evidence: `${describeWait(state)} The same consumer goes on committing other partitions.${describeShare(state)}`,
+    nextStep: 'Check whether the consumer has paused this partition, or is still working on its records. If neither, restart the consumer.',
+  };
+}
+
 function describeAbsence(state: PartitionState): Finding {
   return {
     title: 'Slow or hung',
@@ -279,6 +374,13 @@ function describeAbsence(state: PartitionState): Finding {
 }
 
 function describeMissingCommits(state: PartitionState): Finding {
+  if (state.unread === 1n)
+    return {
+      level: levelOfWait(state.facts),
+      title: 'The last record is not committed',
+      evidence: `${describeWait(state)} It has not finished or committed that record, or its commits are one too low.`,
+      nextStep: 'If the consumer has handled the record, check that it commits the offset of the record plus one.',
+    };
   return {
     level: levelOfWait(state.facts),
     title: 'Fetches, but does not commit',
@@ -313,7 +415,7 @@ function describeSlowness({ type, members, offsets }: Situation, states: readonl
   if (states.length === 0) return undefined;
   const hasPartitionsLeft = type === 'share' || (members ?? 0) < offsets.length;
   return {
-    title: 'Slower than the producers',
+    title: states.every(hasEqualSpeeds) ? 'About as fast as the producers, so the backlog stays' : 'Slower than the producers',
     evidence: describeSpeeds(states, `In ${placesOf(states)}, the group`),
     nextStep: hasPartitionsLeft
       ? 'Add consumers, or make them faster.'
@@ -333,6 +435,22 @@ function describeCatchingUp(_group: Situation, states: readonly PartitionState[]
     evidence: describeSpeeds(states, `In ${placesOf(states)}, the group`),
     nextStep: `Wait. At this speed, the group needs ${formatDuration(seconds)}.`,
   };
+}
+
+function describeUnexplained({ late, state, members, history }: Situation): Finding | undefined {
+  const [first] = late;
+  if (first === undefined) return undefined;
+  const { topic, partition, offset, unread, waitedMs, facts } = first;
+  const evidence = [
+    `A record of ${nameOf(first)} has waited for ${duration(waitedMs)}. The group is at offset ${offset}, with a lag of ${count(unread, 'record')}.${alsoIn(late)}`,
+    ` Its state is ${state}${members === null ? '' : `, with ${pluralize(members, 'member')}`}.`,
+    history === undefined ? ' No history of its commits and fetches is available.' : '',
+    history?.readsWithoutMembers ? ' A reader that is no member has lately been active.' : '',
+    facts?.offset === offset && facts.unchangedMs > 0 ? ` The offset has not moved for ${duration(facts.unchangedMs)}.` : '',
+    facts?.owner?.isPresent ? ` The partition belongs to ${clientOf(facts)}.${describeFetch(facts)}` : '',
+  ];
+  const nextStep = 'Check again in a minute. If the lag has not shrunk, look at the log of the consumer.';
+  return { title: 'Cause unknown', evidence: evidence.join(''), nextStep, topic, partition, offset };
 }
 
 function describeUnsubscribed({ facts, unread }: PartitionState): Finding {
@@ -377,7 +495,7 @@ function levelOfWait({ ownedMs }: PartitionFacts): LagCause['level'] {
   return ownedMs < slowestUsualCommitMs ? 'note' : 'problem';
 }
 
-function clientOf({ owner }: PartitionFacts): string {
+function clientOf({ owner }: { readonly owner: { readonly clientId: string; readonly host: string } | null }): string {
   return `client ${JSON.stringify(owner?.clientId ?? '')} on ${owner?.host}`;
 }
 
@@ -387,6 +505,10 @@ function longestWaitFirst(a: GroupPosition, b: GroupPosition): number {
 
 function placeOf({ topic, partition, currentOffset }: GroupPosition): Pick<Finding, 'topic' | 'partition' | 'offset'> {
   return { topic, partition, ...(currentOffset !== null && { offset: currentOffset }) };
+}
+
+function listSome(names: readonly string[], total: number): string {
+  return `${names.join(', ')}${total > names.length ? ` and ${total - names.length} more` : ''}`;
 }
 
 function alsoIn({ length }: readonly unknown[]): string {

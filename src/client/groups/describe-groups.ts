@@ -4,6 +4,7 @@ import { type DescribeGroupsResponse, describeGroups } from '#protocol/apis/desc
 import { type ShareGroupDescribeResponse, shareGroupDescribe } from '#protocol/apis/share-group-describe.ts';
 import { type StreamsGroupDescribeResponse, streamsGroupDescribe } from '#protocol/apis/streams-group-describe.ts';
 import { consumerProtocolAssignment } from '#protocol/stored/consumer-protocol.ts';
+import { consumerProtocolType, decodeSubscription } from '#protocol/stored/subscription.ts';
 import type { Cluster } from '../cluster.ts';
 import { sendToCoordinator } from '../coordinator.ts';
 import type { TopicPartition } from '../metadata.ts';
@@ -17,6 +18,8 @@ export interface GroupMember {
   readonly epoch: number | null;
   /** Partitions assigned to the member. Null if the assignment cannot be decoded, because the group's protocol type is not "consumer". */
   readonly partitions: readonly TopicPartition[] | null;
+  /** Subscribed topics, and a regular expression between slashes. Null if unknown, as during the rebalance of a classic group. */
+  readonly subscription: readonly string[] | null;
   /** Partitions for which a member of a streams group has standby replicas. */
   readonly standby?: readonly TopicPartition[];
 }
@@ -120,8 +123,13 @@ function toConsumerGroup({ groupId, groupState, assignorName, members }: Assigne
     state: groupState,
     coordinator,
     assignor: assignorName,
-    members: members.map((member) => toMember(member, partitionsIn(member.assignment))),
+    members: members.map((member) => ({ ...toMember(member, partitionsIn(member.assignment)), subscription: subscriptionOf(member) })),
   };
+}
+
+function subscriptionOf(member: AssignedGroup['members'][number]): string[] {
+  const regex = 'subscribedTopicRegex' in member ? member.subscribedTopicRegex : null;
+  return [...member.subscribedTopicNames, ...(regex ? [`/${regex}/`] : [])];
 }
 
 function toShareGroup(group: AssignedGroup, coordinator: number): DescribedGroup {
@@ -138,6 +146,7 @@ function toStreamsGroup(
       [...sourceTopics, ...repartitionSourceTopics.map(({ name }) => name)],
     ]),
   );
+  const subscription = topics.size === 0 ? null : [...new Set([...topics.values()].flat())];
   const partitionsOf = (tasks: (typeof members)[number]['assignment']['activeTasks']): TopicPartition[] =>
     tasks.flatMap(({ subtopologyId, partitions }) =>
       (topics.get(subtopologyId) ?? []).flatMap((topic) => partitions.map((partition) => ({ topic, partition }))),
@@ -150,6 +159,7 @@ function toStreamsGroup(
     assignor: group.assignorName ?? '',
     members: members.map((member) => ({
       ...toMember(member, partitionsOf(member.assignment.activeTasks)),
+      subscription,
       standby: partitionsOf(member.assignment.standbyTasks),
     })),
   };
@@ -184,13 +194,14 @@ function toClassicGroup(
     state: groupState,
     coordinator,
     assignor: protocolData,
-    members: members.map(({ memberId, groupInstanceId, clientId, clientHost, memberAssignment }) => ({
+    members: members.map(({ memberId, groupInstanceId, clientId, clientHost, memberMetadata, memberAssignment }) => ({
       memberId,
       instanceId: groupInstanceId,
       clientId,
       host: clientHost,
       epoch: null,
-      partitions: protocolType === 'consumer' ? decodeAssignment(memberAssignment) : null,
+      partitions: protocolType === consumerProtocolType ? decodeAssignment(memberAssignment) : null,
+      subscription: protocolType === consumerProtocolType ? (decodeSubscription(memberMetadata)?.topics ?? null) : null,
     })),
   };
 }

@@ -1,7 +1,6 @@
 import { getOrInsert } from '#platform';
 import type { Cluster } from '../cluster.ts';
-import type { Diagnosis } from '../diagnosis/diagnose-groups.ts';
-import type { GroupPosition } from '../diagnosis/facts.ts';
+import type { GroupPosition, Verdict } from '../diagnosis/facts.ts';
 import { nameOf, type TopicPartition } from '../metadata.ts';
 import { shareGroupOffsets } from '../share/share-offsets.ts';
 import { type DescribedGroup, describeGroup, type GroupMember } from './describe-groups.ts';
@@ -74,8 +73,8 @@ interface OffsetRow extends TopicPartition {
 }
 
 /** Converts the description of a group to JSON, for the HTTP API and for `--json` on the command line. */
-export function overviewAsJson({ group, offsets, causes }: GroupOverview & Pick<Diagnosis, 'causes'>) {
-  return { ...groupToJson(group), ...sumOfLags(offsets), causes, offsets: offsets.map(offsetToJson) };
+export function overviewAsJson({ group, offsets, isBehind, causes }: GroupOverview & Verdict) {
+  return { ...groupToJson(group), ...sumOfLags(offsets), isBehind, causes, offsets: offsets.map(offsetToJson) };
 }
 
 /** Lag of a whole group: the total number of offsets, and the longest lag of a partition in seconds. */
@@ -135,12 +134,13 @@ function groupToJson({ groupId, type, state, coordinator, assignor, members }: D
     state,
     coordinator,
     assignor: assignor || null,
-    members: members.map(({ memberId, instanceId, clientId, host, epoch, partitions, standby }) => ({
+    members: members.map(({ memberId, instanceId, clientId, host, epoch, subscription, partitions, standby }) => ({
       member: memberId,
       instance: instanceId,
       client: clientId,
       host: stripLeadingSlash(host),
       epoch,
+      subscription: subscription?.toSorted() ?? null,
       partitions,
       ...(standby !== undefined && { standby }),
     })),

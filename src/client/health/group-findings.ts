@@ -9,31 +9,38 @@ import { type Finding, notChecked } from './finding.ts';
 const maxListedGroups = 10;
 const requestTimeoutMs = 3_000;
 
-/** Reports each group that is behind, with the reason. Groups without members come last, because they are often just unused. */
+/** Reports each group that is behind, with the reason. */
 export async function groupFindings(slowCluster: Cluster, nextStepOf: (groupId: string, cause: LagCause) => string): Promise<Finding[]> {
   const cluster = new ClusterWithTimeouts(slowCluster, 0, requestTimeoutMs);
   try {
     const groups = await listReachableGroups(cluster);
     const diagnosed = await diagnoseListedGroups(cluster, groups, await countGroupMembers(cluster, groups));
-    const behind = [...diagnosed]
-      .map(([groupId, { causes }]) => ({ groupId, problems: causes.filter(({ level }) => level === 'problem') }))
-      .filter(({ problems }) => problems.length > 0)
-      .sort((a, b) => Number(a.problems[0]!.cause === 'no-members') - Number(b.problems[0]!.cause === 'no-members'));
-    if (behind.length === 0)
-      return diagnosed.size === 0 ? [] : [{ what: 'Groups', level: 'ok', seen: `no problem in ${pluralize(diagnosed.size, 'group')}` }];
-    const findings = behind.slice(0, maxListedGroups).flatMap(({ groupId, problems }) =>
-      problems.map(
-        (problem): Finding => ({
+    const behind = [...diagnosed].filter(([, { isBehind }]) => isBehind).sort(([, a], [, b]) => Number((b.lag ?? 0n) - (a.lag ?? 0n)));
+    // After the group with the most lag, those without members come last, because they are often just unused.
+    const isUnused = ([, { causes }]: (typeof behind)[number]) => Number(causes[0]!.cause === 'no-members');
+    const listed = [...behind.slice(0, 1), ...behind.slice(1).sort((a, b) => isUnused(a) - isUnused(b))].slice(0, maxListedGroups);
+    const findings = listed.flatMap(([groupId, { causes }]) =>
+      causes.map(
+        (cause): Finding => ({
           what: `Group ${escapeControlCharacters(groupId)}`,
           level: 'warn',
-          seen: `${problem.title}. ${problem.evidence}`,
-          advice: nextStepOf(groupId, problem),
+          seen: `${cause.title}. ${cause.evidence}`,
+          advice: nextStepOf(groupId, cause),
         }),
       ),
     );
-    if (behind.length <= maxListedGroups) return findings;
-    const seen = `${behind.length - maxListedGroups} more are behind`;
-    return [...findings, { what: 'Groups', level: 'warn', seen, advice: 'Run: kafka-lite-cluster group list' }];
+    if (behind.length > listed.length) {
+      const seen = `${behind.length - listed.length} more are behind`;
+      findings.push({ what: 'Groups', level: 'warn', seen, advice: 'Run: kafka-lite-cluster group list' });
+    }
+    if (groups.length > diagnosed.size)
+      findings.push({
+        what: 'Groups',
+        level: 'warn',
+        seen: `not checked: no answer about ${pluralize(groups.length - diagnosed.size, 'group')}`,
+      });
+    if (findings.length > 0 || groups.length === 0) return findings;
+    return [{ what: 'Groups', level: 'ok', seen: `${pluralize(groups.length, 'group')}, none is behind` }];
   } catch (error) {
     return notChecked('Groups', error);
   }

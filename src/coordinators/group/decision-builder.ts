@@ -17,10 +17,11 @@ export type GroupDecision<Response> = Decision<Response, GroupRecord>;
 export type GroupType = 'classic' | 'consumer' | 'share' | 'streams';
 
 /** The methods of GroupTimers that a decision may call. */
-interface Timers {
+export interface Timers {
   set(name: string, at: number, action: (builder: DecisionBuilder) => void): void;
   cancel(name: string): (() => void) | undefined;
   has(name: string): boolean;
+  at(name: string): number | undefined;
 }
 
 /** Settings, topics and timers that the coordinator provides to its groups. */

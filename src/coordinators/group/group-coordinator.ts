@@ -1,19 +1,30 @@
 import type { AclImage } from '#metadata';
 import { KafkaError } from '#protocol';
-import type { CoordinatorCore, DecisionContext, EndTransactionMarker, RecordPosition, StateMemory, StateSize } from '../runtime/index.ts';
+import type {
+  CoordinatorCore,
+  CurrentTime,
+  DecisionContext,
+  EndTransactionMarker,
+  RecordPosition,
+  StateMemory,
+  StateSize,
+} from '../runtime/index.ts';
 import { ClassicGroup } from './classic/classic-group.ts';
 import type { GroupConfig, ModernGroupConfig, StreamsGroupConfig } from './config.ts';
 import { ConsumerGroup } from './consumer/consumer-group.ts';
 import { type DescribedConsumerGroup, describeConsumerGroup } from './consumer/describe.ts';
 import type { GroupDecision, MatchTopics, TopicsImage } from './decision-builder.ts';
 import { type DescribedGroup, describeClassicGroup, type ListedGroup } from './describe.ts';
+import type { AwaitedMember, Group } from './group.ts';
 import { GroupOffsets } from './group-offsets.ts';
 import { checkGroupId, GroupRegistry } from './group-registry.ts';
 import { MemberRequests } from './member-requests.ts';
+import { findAwaitedMembers } from './modern/sessions.ts';
 import { type OffsetsOfGroup, offsetTombstone } from './offsets.ts';
 import type { GroupRecord } from './records.ts';
 import { ShareGroup } from './share/share-group.ts';
 import { ShareRequests } from './share/share-requests.ts';
+import { StreamsGroup } from './streams/streams-group.ts';
 import { StreamsRequests } from './streams/streams-requests.ts';
 import { GroupTimers } from './timers.ts';
 
@@ -41,6 +52,8 @@ export interface GroupSnapshot {
   readonly members: number;
   /** Whether a member subscribes to the topic at the time of the call. Undefined unless the group is stable then. */
   subscribesTo(topic: string): boolean | undefined;
+  /** The members for which a rebalance waits at the time of the call. */
+  awaitedMembers(now: CurrentTime): AwaitedMember[];
   /** Committed offsets of the group, by topic and partition. */
   readonly offsets: OffsetsOfGroup;
 }
@@ -170,8 +183,19 @@ export class GroupCoordinator implements CoordinatorCore<GroupRecord> {
       state: group.stateName,
       members: group.members.size,
       subscribesTo: (topic) => (group.stateName === 'Stable' ? group.mayConsume(topic) : undefined),
+      awaitedMembers: (now) => this.#awaitedMembers(group, now),
       offsets: this.#groups.offsets.offsetsOf(group.groupId),
     }));
+  }
+
+  #awaitedMembers(group: Group, now: CurrentTime): AwaitedMember[] {
+    if (group instanceof ClassicGroup) return group.awaitedMembers(now.wall);
+    if (!(group instanceof ConsumerGroup || group instanceof StreamsGroup)) return [];
+    const members = [...group.members].map(([memberId, member]) => ({
+      memberId,
+      rebalanceTimeoutMs: ('metadata' in member ? member.metadata : member).rebalanceTimeoutMs,
+    }));
+    return findAwaitedMembers(group.groupId, members, this.#groups.services.timers, now.monotonic);
   }
 
   #reportRebalance({ kind, key, value }: GroupRecord): void {

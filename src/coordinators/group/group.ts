@@ -57,3 +57,10 @@ export interface TopicToCommit {
     readonly committedMetadata: string | null;
   }[];
 }
+
+/** A member that holds up a rebalance. The coordinator removes it after `timeoutMs`. */
+export interface AwaitedMember {
+  readonly memberId: string;
+  readonly waitedMs: number;
+  readonly timeoutMs: number;
+}

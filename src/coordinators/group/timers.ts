@@ -31,6 +31,11 @@ export class GroupTimers {
     return at === undefined || action === undefined ? undefined : () => this.set(name, at, action);
   }
 
+  /** Returns the monotonic time at which a timer expires. */
+  at(name: string): number | undefined {
+    return this.#deadlines.at(name);
+  }
+
   has(name: string): boolean {
     return this.#actions.has(name);
   }

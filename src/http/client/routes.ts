@@ -310,7 +310,7 @@ export type Plan = {
 };
 
 export type LagCause = {
-  cause: 'offline-partition' | 'retention' | 'open-transaction' | 'stuck' | 'rebalancing' | 'no-members' | 'throttled' | 'never-committed' | 'slow-or-hung' | 'no-commits' | 'no-progress' | 'hot-partition' | 'slow' | 'catching-up' | 'not-subscribed';
+  cause: 'offline-partition' | 'retention' | 'open-transaction' | 'blocked-rebalance' | 'unassigned' | 'stuck' | 'rebalancing' | 'no-members' | 'throttled' | 'never-committed' | 'not-fetched' | 'slow-or-hung' | 'no-commits' | 'no-progress' | 'hot-partition' | 'slow' | 'catching-up' | 'unknown' | 'not-subscribed' | 'different-subscriptions';
   /** A `note` needs no action yet */
   level: 'problem' | 'note';
   title: string;
@@ -339,7 +339,9 @@ export type ListedGroup = {
   lag?: Int64 | null;
   /** Age of the first record that the group has not read yet. `null` if unknown */
   lagSeconds?: number | null;
-  /** Why the group is behind, the most important reason first */
+  /** Whether records have waited for too long (usually 30 s), cannot be read, or are being lost */
+  isBehind?: boolean;
+  /** Why records wait, the most important reason first. Never empty if `isBehind` */
   causes?: LagCause[];
   /** The topics that the group reads or has read */
   topics?: string[];
@@ -355,6 +357,8 @@ export type GroupMember = {
   host: string;
   /** Member epoch. `null` in classic groups */
   epoch: number | null;
+  /** Subscribed topics, and a regular expression between slashes. `null` if unknown */
+  subscription: string[] | null;
   /** The assignment, if it can be decoded */
   partitions: {
     topic: string;
@@ -1550,7 +1554,9 @@ export interface RouteMethods {
     lag: Int64 | null;
     /** Age of the first record that the group has not read yet. `null` if unknown */
     lagSeconds: number | null;
-    /** Why the group is behind, the most important reason first */
+    /** Whether records have waited for too long (usually 30 s), cannot be read, or are being lost */
+    isBehind: boolean;
+    /** Why records wait, the most important reason first. Never empty if `isBehind` */
     causes: LagCause[];
     offsets: GroupOffset[];
     /** Oldest first. Starts when the broker became the coordinator of the group. Empty in a gateway */

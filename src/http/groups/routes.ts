@@ -38,7 +38,10 @@ const LagCause = Type.Object(
   },
   { title: 'LagCause' },
 );
-const causes = Type.Array(LagCause, { description: 'Why the group is behind, the most important reason first' });
+const isBehind = Type.Boolean({
+  description: 'Whether records have waited for too long (usually 30 s), cannot be read, or are being lost',
+});
+const causes = Type.Array(LagCause, { description: 'Why records wait, the most important reason first. Never empty if `isBehind`' });
 /** The brokers keep a sample for every 10 s of the last hour. */
 const samplesOfAnHour = 360;
 
@@ -50,6 +53,7 @@ export const ListedGroup = Type.Object(
     members: nullable(Type.Integer(), 'Number of members'),
     lag: Type.Optional(lag),
     lagSeconds: Type.Optional(lagSeconds),
+    isBehind: Type.Optional(isBehind),
     causes: Type.Optional(causes),
     topics: Type.Optional(Type.Array(Type.String(), { description: 'The topics that the group reads or has read' })),
   },
@@ -65,6 +69,7 @@ const Member = Type.Object(
     client: Type.String({ description: 'Client id' }),
     host: Type.String(),
     epoch: nullable(Type.Integer(), 'Member epoch. `null` in classic groups'),
+    subscription: nullable(Type.Array(Type.String()), 'Subscribed topics, and a regular expression between slashes. `null` if unknown'),
     partitions: nullable(Partitions, 'The assignment, if it can be decoded'),
     standby: Type.Optional(
       Type.Unsafe<Static<typeof Partitions>>({ ...Partitions, description: 'Standby replicas, only in streams groups' }),
@@ -171,6 +176,7 @@ export const groupRoutes: readonly Route[] = [
       members: Type.Array(Member),
       lag,
       lagSeconds,
+      isBehind,
       causes,
       offsets: Type.Array(GroupOffset),
       history: Type.Optional(

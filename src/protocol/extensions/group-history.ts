@@ -20,13 +20,19 @@ export const describeGroupHistory = defineApi({
       groupId: string(),
       /** Oldest first. Times at which the lag was unknown have no sample. */
       samples: array({ ageMs: int32(), lag: float64() }),
+      /** The age of the last sample, to which the times in `partitions` refer. */
+      sampleAgeMs: float64(),
+      /** Some of the members for which a rebalance has waited at the last sample, the longest wait first. */
+      awaitedMembers: array({ memberId: string(), clientId: string(), host: string(), waitedMs: float64(), timeoutMs: float64() }),
+      /** Some of the subscriptions, each with one of its clients, and with the topics that set it apart first. Empty if all are equal. */
+      subscriptions: array({ clientId: string(), members: int32(), topics: array(string()), topicCount: int32() }),
       /** Whether the group has just read without having members, as Flink, Spark and HTTP clients do. */
       readsWithoutMembers: bool(),
       /** Oldest first. Rebalances that follow each other within seconds count as one, and the leave of the last member is none. */
       rebalanceAgesMs: array(int32()),
       /** Members that were throttled within the last quota window. */
       throttles: array({ clientId: string(), brokerId: int32(), quota: string(), limit: float64() }),
-      /** The partitions that have a committed offset or an owner, at the time of the last sample. An unknown offset is -1. */
+      /** The partitions that have a committed offset, an owner or a subscriber at the last sample. An unknown offset is -1. */
       partitions: array({
         topic: string(),
         partition: int32(),
@@ -34,6 +40,12 @@ export const describeGroupHistory = defineApi({
         offset: int64(),
         isCommitted: bool(),
         endOffset: int64(),
+        /** The end offset at the last samples, oldest first. They show when the unread records have arrived. */
+        ends: array({ offset: int64(), ageMs: float64() }),
+        /** Time since the sample at which `offset` was new. */
+        unchangedMs: float64(),
+        /** For how long the group has been stable without giving the partition to one of its subscribers. Otherwise -1. */
+        unassignedMs: float64(),
         /** Before this offset, the group has only transaction markers and aborted records left. */
         emptyUpTo: int64(),
         /** Whether a record was seen at `emptyUpTo`. */
@@ -70,3 +82,5 @@ export type PartitionFacts = GroupHistory['partitions'][number];
 export const sampleIntervalMs = 10_000;
 /** A consumer that has not fetched for this long is busy with something else. */
 export const awayAfterMs = 15_000;
+/** Kafka Connect commits once per minute. */
+export const slowestUsualCommitMs = 70_000;

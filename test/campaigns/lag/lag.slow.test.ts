@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { runTable } from './run-table.ts';
-import { situations } from './situations.ts';
+import { reportedSituations, situations } from './situations.ts';
 
 test('the broker names the true cause of lag in each situation with kafkajs, and no wrong one', { timeout: 400_000 }, async () => {
   const lines: string[] = [];
 
   const { table, problems } = await runTable({
-    situations: situations.filter(({ isLong }) => !isLong),
+    situations: [...situations.filter(({ isLong }) => !isLong), ...reportedSituations],
     clients: ['kafkajs'],
     hasFailover: false,
     sampleEveryMs: 2_000,

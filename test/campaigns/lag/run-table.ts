@@ -110,6 +110,8 @@ function judge(row: Row, isFailover: boolean): string[] {
   const accepted = [
     ...causesOf(situation, client),
     ...(situation.alsoTrue ?? []),
+    // This answer is not wrong for a group that is behind, but it does not count as right either.
+    ...(situation.causes.length > 0 ? ['unknown'] : []),
     ...(isDisrupted ? ['no-commits', 'no-members', 'slow'] : []),
   ];
   return (['page', 'list'] as const).flatMap((source) => {

@@ -37,7 +37,17 @@ export interface Situation {
   /** The settings of the consumers that differ from the defaults. */
   readonly settings?: Readonly<Record<string, string>>;
   /** The name of further steps in stage.ts. */
-  readonly script?: 'transactions' | 'openTransaction' | 'rollingRestart' | 'flappingMember' | 'oldTopic' | 'quota' | 'healthyNeighbor';
+  readonly script?:
+    | 'transactions'
+    | 'openTransaction'
+    | 'rollingRestart'
+    | 'flappingMember'
+    | 'oldTopic'
+    | 'quota'
+    | 'healthyNeighbor'
+    | 'lateMember'
+    | 'otherService'
+    | 'expiredTopic';
 }
 
 const noCommits = { 'enable.auto.commit': 'false' };
@@ -80,7 +90,7 @@ export const situations: readonly Situation[] = [
   { name: 'crash', description: 'Fails at one record, and restarts', causes: ['stuck'], atFirst: ['no-members', 'rebalancing'],
     backlog: 20, fault: ['crash', 0], settings: noCommits },
   { name: 'exit', description: 'The same, without leaving the group', causes: ['stuck'], atFirst: ['no-progress', 'rebalancing'], isLong: true,
-    backlog: 20, fault: ['exit', 0] },
+    backlog: 20, fault: ['exit', 0], alsoTrue: ['blocked-rebalance'] },
   { name: 'flapping', description: 'A member keeps joining and leaving', causes: ['rebalancing'],
     input: [2, 2], script: 'flappingMember' },
   { name: 'moved', description: 'Has moved to another topic', causes: ['not-subscribed'],
@@ -91,6 +101,25 @@ export const situations: readonly Situation[] = [
     input: [10], script: 'quota' },
   { name: 'deleted', description: 'Hangs until retention deletes records', causes: ['retention'], alsoTrue: ['slow-or-hung', 'no-commits'],
     input: [5], fault: ['hang', 30], topicSettings: { 'retention.ms': '20000', 'segment.ms': '5000' } },
+];
+
+/** Situations from bug reports. Only the kafkajs program stages them, and reads their settings `bug` and `topics`. */
+// biome-ignore format: two lines for each situation
+export const reportedSituations: readonly Situation[] = [
+  { name: 'paused', description: 'Stops reading one partition (librdkafka #3250)', causes: ['not-fetched'],
+    input: [2, 2], settings: { bug: 'pause' } },
+  { name: 'one-short', description: 'Commits the offset of the record, not the next one (pykafka #289)', causes: ['no-commits'],
+    backlog: 20, settings: { ...noCommits, bug: 'commit-one-short' } },
+  { name: 'starved', description: 'Reads one partition more slowly (librdkafka #1623)', causes: ['slow'],
+    input: [5, 5], settings: { bug: 'starve' } },
+  { name: 'expired', description: 'Healthy: the records of an idle topic have expired (kafka-lag-exporter #37)', causes: [],
+    input: [2], script: 'expiredTopic', settings: { topics: 'expired.kafkajs,expired.kafkajs.idle' } },
+  { name: 'some-commits', description: 'Reads all partitions, and commits only some (alpakka-kafka #557)', causes: ['no-commits'],
+    input: [2, 2], settings: { ...noCommits, bug: 'commit-some' } },
+  { name: 'shared-id', description: 'Two services share a group id (kafkajs #699)', causes: ['unassigned'], alsoTrue: ['different-subscriptions'],
+    input: [2, 2], script: 'otherService' },
+  { name: 'awaited', description: 'A member joins while another hangs', causes: ['blocked-rebalance'],
+    input: [2], fault: ['hang', 0], script: 'lateMember', settings: { 'session.timeout.ms': '600000' } },
 ];
 
 export function causesOf(situation: Situation, client: ClientName): readonly Cause[] {

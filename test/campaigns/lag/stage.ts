@@ -79,12 +79,26 @@ export class Stage {
     const { script, consumers = 1 } = situation;
     const batch = { topic: group, messages: records(3) };
     if (script === 'oldTopic') await this.#createTopic(`${group}.old`, group, { backlog: 20 }, producer);
+    if (script === 'expiredTopic') {
+      const topic = `${group}.idle`;
+      await this.#createTopic(topic, group, { backlog: 20, topicSettings: { 'retention.ms': '10000' } }, producer);
+      await this.#api.commitGroupOffsets({ group, offsets: [{ topic, partition: 0, offset: 20 }] });
+    }
     if (script === 'quota') await this.#api.updateQuotas({ clients: { 'client-id': group }, quotas: { consumer_byte_rate: 3_000 } });
     if (script === 'openTransaction')
       await (await (await this.#connect({ transactionalId: group, transactionTimeout: 900_000 })).transaction()).send(batch);
     const stops = Array.from({ length: consumers }, () => this.#consume(staged, script === 'quota' ? { 'client.id': group } : {}));
     if (script === 'healthyNeighbor')
       this.#consume({ ...staged, situation: { ...situation, fault: ['hang', -1] } }, { 'group.id': `${group}.neighbor` });
+    if (script === 'otherService') {
+      await this.#createTopic(`${group}.other`, group, { backlog: 20, isNew: true }, producer);
+      this.#consume(staged, { 'client.id': 'other', topics: `${group}.other` });
+    }
+    if (script === 'lateMember')
+      this.#pause(15_000).then(
+        () => this.#consume(staged, { 'client.id': 'late' }),
+        () => {},
+      );
     if (script === 'flappingMember')
       this.#repeat(12_000, async () => {
         const stop = this.#consume(staged);

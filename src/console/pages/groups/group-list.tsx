@@ -68,7 +68,7 @@ export function GroupList(): JSX.Element {
           columns={[
             { title: 'Name', sort: 'group', render: (group) => <GroupName {...group} /> },
             { title: 'Topics', render: ({ topics }) => <Topics topics={topics} /> },
-            { title: 'Why behind', width: 155, render: ({ causes }) => <CauseBadge causes={causes} /> },
+            { title: 'Why behind', width: 155, render: (group) => <CauseBadge group={group} /> },
             { title: 'Lag', isNumber: true, width: 95, sort: 'lag', render: ({ lag }) => lag !== undefined && formatLag(lag) },
             {
               title: 'Lag time',

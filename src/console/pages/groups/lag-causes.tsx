@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import type { ListedGroup } from '#http/client/index.ts';
 import { WithCode } from '../../components/with-code.tsx';
 import { Link, pathOf } from '../../router.tsx';
 import type { Group, GroupChange } from './types.ts';
@@ -46,6 +47,11 @@ const shortTitles: Record<Cause['cause'], string> = {
   'offline-partition': 'Offline partition',
   retention: 'Losing records',
   'open-transaction': 'Open transaction',
+  'blocked-rebalance': 'Rebalance waits',
+  unassigned: 'Not assigned',
+  'different-subscriptions': 'Mixed topics',
+  'not-fetched': 'Not fetched',
+  unknown: 'Cause unknown',
   rebalancing: 'Keeps rebalancing',
   'no-members': 'No members',
   throttled: 'Throttled',
@@ -67,10 +73,10 @@ export function urgencyOf({ level, cause }: Cause): 0 | 1 | 2 {
   return level === 'note' ? 0 : cause === 'no-members' ? 1 : 2;
 }
 
-/** The main cause, for a list of groups. */
-export function CauseBadge({ causes: [first] = [] }: { causes?: readonly Cause[] | undefined }): JSX.Element | null {
+/** The main cause, for a list of groups. It has a color only if the group is behind. */
+export function CauseBadge({ group: { isBehind, causes: [first] = [] } }: { group: ListedGroup }): JSX.Element | null {
   if (first === undefined) return null;
-  const kind = ['muted', 'warning', 'bad'][urgencyOf(first)];
+  const kind = ['muted', 'warning', 'bad'][isBehind ? urgencyOf(first) : 0];
   return (
     <span class={`badge ${kind}`} title={first.evidence}>
       {(first.level === 'note' && shortTitlesOfNotes[first.cause]) || shortTitles[first.cause]}
@@ -91,6 +97,11 @@ function actionOf(group: string, { cause, nextStep, topic = '', partition, offse
       return transactionalId === undefined
         ? { text: 'Show the transactions', to: pathOf('transactions') }
         : { text: 'Show the transaction', to: pathOf('transactions', transactionalId) };
+    case 'blocked-rebalance':
+    case 'unassigned':
+    case 'different-subscriptions':
+    case 'not-fetched':
+    case 'unknown':
     case 'rebalancing':
     case 'never-committed':
     case 'slow-or-hung':

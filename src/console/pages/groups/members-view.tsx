@@ -15,6 +15,11 @@ export function MembersView({ members }: { members: readonly Member[] }): JSX.El
       columns={[
         { title: 'Client id', class: 'long', render: ({ client }) => client },
         { title: 'Host', render: ({ host }) => host },
+        {
+          title: 'Subscription',
+          class: 'long',
+          render: ({ subscription }) => subscription?.join(', ') ?? <span class="muted">Unknown</span>,
+        },
         { title: 'Assignment', class: 'wide', render: (member) => <Assignment member={member} /> },
         { title: 'Member id', class: 'long', render: ({ member, instance }) => <MemberId member={member} instance={instance} /> },
       ]}

@@ -13,7 +13,7 @@ import { Section } from './section.tsx';
 const title = 'Groups that are behind';
 /** The brokers take a sample of the lag at this interval. Sorting by lag reads the offsets of all groups. */
 const refreshMs = 10_000;
-const maxDiagnosed = 100;
+const maxDiagnosed = 1_000;
 const maxRows = 8;
 
 type Groups = Loaded<Awaited<ReturnType<typeof api.listGroups>>>;
@@ -23,10 +23,11 @@ export function useGroupsByLag(): Groups {
   return useLoad((signal) => api.listGroups({ sort: '-lag', lag: true, limit: maxDiagnosed }, { signal }), [], { everyMs: refreshMs });
 }
 
-/** Groups with a cause, even if their lag is unknown. A stuck group comes before an unused one, even if it has less lag. */
+/** Groups that are behind, even if their lag or its cause is unknown. */
 export function GroupsBehind({ groups: { data, error, reload } }: { groups: Groups }): JSX.Element {
-  const behind = (data?.groups ?? []).flatMap(({ causes: [first] = [], ...group }) => (first ? [{ ...group, causes: [first] }] : []));
-  behind.sort((a, b) => urgencyOf(b.causes[0]!) - urgencyOf(a.causes[0]!));
+  const behind = (data?.groups ?? []).filter(({ isBehind }) => isBehind);
+  // The group with the most lag always gets a row.
+  const shown = [...behind.slice(0, 1), ...behind.slice(1).sort(mostUrgentFirst)].slice(0, maxRows).sort(mostUrgentFirst);
   // A group whose coordinator does not answer has no list of causes, not even an empty one.
   const unanswered = data?.groups.filter(({ causes }) => causes === undefined).length ?? 0;
   return (
@@ -40,7 +41,7 @@ export function GroupsBehind({ groups: { data, error, reload } }: { groups: Grou
       {behind.length > 0 && (
         <DataTable<ListedGroup>
           label={title}
-          rows={behind.slice(0, maxRows)}
+          rows={shown}
           keyOf={({ group }) => group}
           columns={[
             {
@@ -52,20 +53,28 @@ export function GroupsBehind({ groups: { data, error, reload } }: { groups: Grou
                 </Link>
               ),
             },
-            { title: 'Why behind', render: ({ causes }) => <CauseBadge causes={causes} /> },
+            { title: 'Why behind', render: (group) => <CauseBadge group={group} /> },
             { title: 'Lag', isNumber: true, render: ({ lag }) => formatLag(lag) },
             { title: 'Lag time', isNumber: true, render: ({ lagSeconds }) => formatLagTime(lagSeconds) },
           ]}
         />
       )}
       {behind.length > maxRows && <p class="muted">And {formatCountOf(behind.length - maxRows, 'more group')}.</p>}
+      {data !== undefined && data.total > maxDiagnosed && (
+        <p class="muted">Only the {formatCountOf(maxDiagnosed, 'group')} with the most lag were checked.</p>
+      )}
     </Section>
   );
 }
 
+/** A stuck group comes before an unused one, even if it has less lag. */
+function mostUrgentFirst(a: ListedGroup, b: ListedGroup): number {
+  return urgencyOf(b.causes![0]!) - urgencyOf(a.causes![0]!);
+}
+
 function explainEmptyList(groups: readonly ListedGroup[]): string {
   if (groups.length === 0) return 'No groups yet.';
-  if (groups.some(({ lag }) => Number(lag) > 0)) return 'Some groups have lag, but no problem was found so far.';
+  if (groups.some(({ lag }) => Number(lag) > 0)) return 'Some groups have lag, but their records have not waited for long.';
   return groups.some(({ lag }) => lag === null)
     ? 'The lag of some groups is unknown, but no problem was found so far.'
     : 'No group is behind.';

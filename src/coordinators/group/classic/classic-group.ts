@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { IdMap, IdSet } from '#platform';
 import { KafkaError } from '#protocol';
 import type { GroupMetadataValueInput } from '#protocol/stored/classic-groups.ts';
+import { consumerProtocolType, decodeSubscription } from '#protocol/stored/subscription.ts';
 import { StateSize } from '../../runtime/index.ts';
 import type { DecisionBuilder } from '../decision-builder.ts';
-import type { Group, OffsetCommitter, TopicToCommit } from '../group.ts';
+import type { AwaitedMember, Group, OffsetCommitter, TopicToCommit } from '../group.ts';
 import type { ClassicGroupRecord, GroupRecord } from '../records.ts';
 import { bytesOfClassicMember, bytesOfGroup } from '../state-bytes.ts';
 import { type ClassicMember, type MemberProtocol, protocolMetadataOf } from './member.ts';
@@ -15,7 +16,6 @@ import { completingRebalance } from './states/completing-rebalance.ts';
 import { empty } from './states/empty.ts';
 import { preparingRebalance } from './states/preparing-rebalance.ts';
 import { stable } from './states/stable.ts';
-import { consumerProtocolType, decodeSubscription } from './subscription.ts';
 import { checkGeneration } from './sync-group.ts';
 
 /** The record of a group has at most 1 MiB by default, and contains the subscriptions for one of the usual two protocols. */
@@ -135,6 +135,15 @@ export class ClassicGroup implements Group, RebalancingGroup {
 
   get hasEveryMemberJoined(): boolean {
     return this.pendingMemberIds.size === 0 && this.joinedMemberCount === this.members.size;
+  }
+
+  /** The members that have not rejoined, or the leader that has not sent the assignment. @param now wall-clock time */
+  awaitedMembers(now: number): AwaitedMember[] {
+    if (this.#state === stable) return [];
+    const times = { waitedMs: now - this.#stateTimestamp, timeoutMs: this.rebalanceTimeoutMs };
+    const isAwaited = ({ memberId, pendingJoinId, pendingSyncId }: ClassicMember) =>
+      this.#state === preparingRebalance ? pendingJoinId === undefined : this.isLeader(memberId) && pendingSyncId === undefined;
+    return [...this.members.values()].filter(isAwaited).map(({ memberId }) => ({ memberId, ...times }));
   }
 
   addMember(member: ClassicMember, protocolType: string): void {

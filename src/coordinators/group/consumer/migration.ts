@@ -1,11 +1,11 @@
 import { IdMap } from '#platform';
 import { decodeMessageAt, InputMeter, KafkaError } from '#protocol';
 import { consumerProtocolAssignment } from '#protocol/stored/consumer-protocol.ts';
+import { consumerProtocolType, decodeSubscription } from '#protocol/stored/subscription.ts';
 import type { ClassicGroup } from '../classic/classic-group.ts';
 import { type ClassicMember, protocolMetadataOf } from '../classic/member.ts';
 import { discardClassicGroup, prepareRebalance } from '../classic/rebalance.ts';
 import { restartSessionTimeout as extendClassicSession } from '../classic/sessions.ts';
-import { consumerProtocolType, decodeSubscription } from '../classic/subscription.ts';
 import type { DecisionBuilder, TopicsImage } from '../decision-builder.ts';
 import { type Assignment, emptyAssignment, emptyAssignmentEpochs, toAssignment, updateAssignmentEpochs } from '../modern/assignment.ts';
 import { cancelMemberTimers, type RemoveTimedOutMember } from '../modern/sessions.ts';

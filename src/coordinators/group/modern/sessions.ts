@@ -1,4 +1,5 @@
-import type { DecisionBuilder } from '../decision-builder.ts';
+import type { DecisionBuilder, Timers } from '../decision-builder.ts';
+import type { AwaitedMember } from '../group.ts';
 import { hasAssignmentChanged, type ReconcilableMember } from './reconcile.ts';
 
 /** Removes a member from its group after its session timeout or rebalance timeout has expired. */
@@ -64,4 +65,17 @@ export function cancelMemberTimers(groupId: string, memberId: string, builder: D
     const restore = builder.services.timers.cancel(name);
     if (restore !== undefined) builder.onAppendFailure(restore);
   }
+}
+
+/** Returns the members whose rebalance timeout is running. @param now monotonic time */
+export function findAwaitedMembers(
+  groupId: string,
+  members: readonly { readonly memberId: string; readonly rebalanceTimeoutMs: number }[],
+  timers: Timers,
+  now: number,
+): AwaitedMember[] {
+  return members.flatMap(({ memberId, rebalanceTimeoutMs: timeoutMs }) => {
+    const deadline = timers.at(rebalanceTimerName(groupId, memberId));
+    return deadline === undefined ? [] : [{ memberId, waitedMs: timeoutMs - (deadline - now), timeoutMs }];
+  });
 }

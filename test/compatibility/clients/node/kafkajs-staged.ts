@@ -1,11 +1,20 @@
 /** Runs consumers that are slow, hang or crash. test/campaigns/lag/stage.ts describes the input. */
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
-import { Kafka, logLevel } from 'kafkajs';
+import { type Consumer, type EachMessagePayload, Kafka, logLevel } from 'kafkajs';
 
 const brokers = process.argv[2]!.split(',');
 /** The function that ends the current life of each consumer. */
 const running = new Map<string, () => void>();
+
+/** Mistakes that a consumer makes at each record. */
+const bugs: Record<string, (payload: EachMessagePayload, consumer: Consumer) => unknown> = {
+  pause: (payload) => payload.partition === 0 && payload.pause(),
+  starve: (payload) => payload.partition === 0 && setTimeout(payload.pause(), 500),
+  'commit-one-short': ({ topic, partition, message: { offset } }, consumer) => consumer.commitOffsets([{ topic, partition, offset }]),
+  'commit-some': ({ topic, partition, message }, consumer) =>
+    partition > 0 && consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }]),
+};
 
 async function supervise([id, topic, recordMs, fault, faultOffset, ...pairs]: string[]): Promise<void> {
   const settings = Object.fromEntries(pairs.map((pair) => pair.split('=')));
@@ -13,11 +22,20 @@ async function supervise([id, topic, recordMs, fault, faultOffset, ...pairs]: st
     const ended = Promise.withResolvers<void>();
     running.set(id!, ended.resolve);
     const kafka = new Kafka({ brokers, clientId: settings['client.id'], logLevel: logLevel.NOTHING });
-    const consumer = kafka.consumer({ groupId: settings['group.id'] });
-    await consumer.subscribe({ topic: topic!, fromBeginning: settings['auto.offset.reset'] === 'earliest' });
+    const timeout = Number(settings['session.timeout.ms']);
+    const consumer = kafka.consumer({
+      groupId: settings['group.id'],
+      ...(timeout > 0 && { sessionTimeout: timeout, rebalanceTimeout: timeout }),
+    });
+    await consumer.subscribe({
+      topics: (settings['topics'] ?? topic).split(','),
+      fromBeginning: settings['auto.offset.reset'] === 'earliest',
+    });
     await consumer.run({
       autoCommit: settings['enable.auto.commit'] !== 'false',
-      async eachMessage({ message }) {
+      async eachMessage(payload) {
+        const { message } = payload;
+        await bugs[settings['bug']]?.(payload, consumer);
         if (message.offset !== faultOffset) return pause(Number(recordMs));
         if (fault === 'exit') process.exit(1);
         return fault === 'crash' ? ended.resolve() : new Promise(() => {});

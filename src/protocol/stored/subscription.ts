@@ -1,5 +1,5 @@
-import { decodeMessageAt, InputMeter } from '#protocol';
-import { type ConsumerProtocolSubscription, consumerProtocolSubscription } from '#protocol/stored/consumer-protocol.ts';
+import { decodeMessageAt, InputMeter } from '../index.ts';
+import { type ConsumerProtocolSubscription, consumerProtocolSubscription } from './consumer-protocol.ts';
 
 /**
  * Protocol type that consumers send in JoinGroup. Other clients that form groups, such as Kafka Connect workers, have their own protocol

@@ -1,0 +1,62 @@
+/** Decides whether a group is behind. Only the time that its records have waited counts, never whether a rule can explain it. */
+import { awayAfterMs, type PartitionFacts, sampleIntervalMs, slowestUsualCommitMs } from '#protocol/extensions/group-history.ts';
+import { hasWaitingRecords } from '../groups/lag.ts';
+import { nameOf, type TopicPartition } from '../metadata.ts';
+import type { GroupFacts, GroupPosition } from './facts.ts';
+
+/** A group is behind when a record has waited this long for its commit. Consumers that commit rarely get {@link slowestUsualCommitMs}. */
+const behindAfterMs = 30_000;
+
+/** A partition in which a record has waited for too long. */
+export interface LatePartition extends TopicPartition {
+  readonly offset: bigint;
+  readonly unread: bigint;
+  readonly waitedMs: number;
+  readonly facts: PartitionFacts | undefined;
+}
+
+/** Returns the partitions that make a group behind, the longest wait first. */
+export function findLatePartitions({ offsets, history, members }: GroupFacts): LatePartition[] {
+  const { partitions = [], sampleAgeMs = 0 } = history ?? {};
+  const known = new Map(partitions.map((facts) => [nameOf(facts), facts]));
+  const committed = new Set(offsets.filter(({ currentOffset }) => currentOffset !== null).map(nameOf));
+  const afterCommit = offsets.filter(hasWaitingRecords).map((position) => {
+    const { topic, partition, currentOffset, lag, lagMs } = position;
+    const facts = known.get(nameOf(position));
+    const waitedMs = facts === undefined ? (lagMs ?? 0) : waitOf(firstUnreadOf(position, facts), lagMs, facts, sampleAgeMs);
+    return { topic, partition, offset: currentOffset!, unread: lag!, waitedMs, facts };
+  });
+  const withoutCommit = partitions.flatMap((facts) => {
+    const { topic, partition, offset, endOffset, emptyUpTo } = facts;
+    // Without a commit, no record waits for a consumer that has gone for good.
+    const isExpected = members !== 0 || facts.owner?.isPresent || facts.restarts > 1;
+    if (facts.isCommitted || committed.has(nameOf(facts)) || offset < 0n || endOffset < 0n || !isExpected) return [];
+    return [{ topic, partition, offset, unread: endOffset - offset, waitedMs: waitOf(emptyUpTo, null, facts, sampleAgeMs), facts }];
+  });
+  return [...afterCommit, ...withoutCommit]
+    .filter(({ waitedMs, facts }) => waitedMs >= (facts && mayCommitRarely(facts) ? slowestUsualCommitMs : behindAfterMs))
+    .sort((a, b) => b.waitedMs - a.waitedMs);
+}
+
+/** Skips markers. In a share group, it also skips as many records as are complete, because one long job holds back the start offset. */
+function firstUnreadOf({ currentOffset, firstUnreadOffset, logEndOffset, lag }: GroupPosition, facts: PartitionFacts): bigint {
+  const afterMarkers = firstUnreadOffset ?? (facts.offset === currentOffset ? facts.emptyUpTo : 0n);
+  const afterComplete = logEndOffset! - lag!;
+  return afterMarkers > afterComplete ? afterMarkers : afterComplete;
+}
+
+/** Producers choose timestamps. So the age of a record counts only if it fits the two samples between which the record has arrived. */
+function waitOf(offset: bigint, timestampAgeMs: number | null, facts: PartitionFacts, sampleAgeMs: number): number {
+  const firstWithRecord = facts.ends.find((end) => end.offset > offset);
+  const lastWithout = facts.ends.findLast((end) => end.offset <= offset);
+  const restMs = offset <= facts.emptyUpTo ? facts.waitingMs : 0;
+  const leastMs = firstWithRecord === undefined ? 0 : Math.max(firstWithRecord.ageMs, restMs) + sampleAgeMs;
+  const mostMs = lastWithout === undefined ? Number.POSITIVE_INFINITY : lastWithout.ageMs + sampleAgeMs;
+  return timestampAgeMs !== null && timestampAgeMs <= mostMs ? Math.max(leastMs, timestampAgeMs) : leastMs;
+}
+
+/** Whether the consumer has lately caught up with a late commit, or fetches on before its first known commit. */
+function mayCommitRarely({ commits, fetch, offset }: PartitionFacts): boolean {
+  if (commits.length === 0) return fetch !== null && fetch.ageMs < awayAfterMs && fetch.offset > offset;
+  return commits.some(({ busyMs, consumed, lag }) => busyMs > behindAfterMs - sampleIntervalMs / 2 && lag < consumed);
+}
