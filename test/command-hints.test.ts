@@ -7,9 +7,9 @@ test.each([
   ['topic consume payments --offset start', 'kafka-lite-cluster consume payments'],
   ['topic produce payments', 'kafka-lite-cluster produce payments'],
   ['topic trim-prefix payments --offset end', 'kafka-lite-cluster topic empty payments'],
-  ['topic add-partitions payments --num 3', 'topic alter payments --partitions=6\nThe number is the new total.'],
-  ['topic alter-config payments --set retention.ms=1', 'config set topic payments retention.ms=7d'],
-  ['topic create payments -c cleanup.policy=compact', 'topic create payments --config'],
+  ['topic add-partitions payments --num 3', 'topic alter payments --partitions=TOTAL\nThe number is the new total.'],
+  ['topic alter-config payments --set retention.ms=1', 'config set topic payments retention.ms=1'],
+  ['topic create payments -c cleanup.policy=compact', '--config SETTING=VALUE'],
   ['group seek billing --to start', 'group reset billing'],
   ['cluster health', 'kafka-lite-cluster doctor'],
   ['cluster info', 'kafka-lite-cluster cluster status'],
@@ -21,9 +21,9 @@ test.each([
   ['topic list --brokers localhost:9092', '--bootstrap-server'],
   ['topic list -X brokers=localhost:9092', '--bootstrap-server'],
   ['topic list -X pass=secret', '--command-config'],
-  ['kafka-topics --list --zookeeper localhost:2181', 'kafka-lite-cluster topic list\nThere is no ZooKeeper.'],
+  ['kafka-topics --list --zookeeper localhost:2181', 'kafka-lite-cluster topic list --bootstrap-server=HOST:PORT\nThere is no ZooKeeper.'],
   ['up --replication-factor=3', '--config default.replication.factor=3'],
-  ['up --brokers=3', 'up --count=3\n(see --help)'],
+  ['up --brokers=3', '--count=3\n(see --help)'],
   ['topic delete -r pay.*', 'patterns are not supported'],
 ])('"%s" exits with code 2 and a hint', async (typed, hint) => {
   const { code, errors } = await runInProcess(typed.split(' '));
@@ -33,11 +33,32 @@ test.each([
   expect(errors).not.toMatch(/Did you mean|secret/);
 });
 
-test('every command that a hint suggests exists, with its flags', () => {
-  const suggested = Object.values(hints).flatMap((advice) => /kafka-lite-cluster (.*)/.exec(advice)?.[1] ?? []);
+test.each([
+  ['topic alter-config ledger --set retention.ms=-1 -b a:1', 'config set topic ledger retention.ms=-1 --bootstrap-server=a:1'],
+  [
+    'topic alter-config ledger -ba:1 --command-config $f',
+    "config set topic ledger SETTING=VALUE --bootstrap-server=a:1 --command-config='$f'",
+  ],
+  [
+    'group seek $g --to end --topics t,u -X brokers=a:1 -X pass=secret',
+    "group reset '$g' --topic=t --topic=u --to-latest --bootstrap-server=a:1",
+  ],
+  ['group delete --group=-g --meta a:1', 'group delete --meta=a:1 -- -g'],
+  ['topic rm orders. --brokers a:1', 'topic delete "orders." --bootstrap-server=a:1'],
+  ["topic rm it's -b a:1", "topic delete 'it'\\''s' --bootstrap-server=a:1"],
+  [
+    'sr schema delete s --schema-version 2 --registry http://u:secret@a',
+    'schema delete s --schema-version=2 --registry=http://USER:PASSWORD@a',
+  ],
+  ['config set broker ssl.key.password=secret', 'config set broker ID ssl.key.password=SECRET'],
+  ['configs --topic t --add-config cleanup.policy=[compact,delete],a=1', 'config set topic t cleanup.policy=compact,delete a=1'],
+  ['groups --reset-offsets --group g --topic t --to-latest -b a:1', 'group reset g --topic=t --to-latest --bootstrap-server=a:1'],
+  ['start -b a:1', 'up'],
+])('the hint for "%s" repeats the values and the connection, but no secret', async (typed, command) => {
+  const { errors } = await runInProcess(typed.split(' '));
 
-  expect(suggested.length).toBeGreaterThan(30);
-  expect(suggested.flatMap((command) => commandParseError(command) ?? [])).toEqual([]);
+  expect(errors).toContain(`kafka-lite-cluster ${command}\n`);
+  expect(errors).not.toContain('secret');
 });
 
 test('no hint is hidden by a command or flag that exists', () => {

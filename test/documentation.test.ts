@@ -202,7 +202,7 @@ test('every kafka-lite-cluster command in a code block of the documentation is v
   );
 
   expect(commands.length).toBeGreaterThan(40);
-  expect(commands.map(commandParseError).filter((error) => error !== undefined)).toEqual([]);
+  expect(commands.map((words) => commandParseError(words)).filter((error) => error !== undefined)).toEqual([]);
 });
 
 /** Flags of other programs that the documentation mentions. */

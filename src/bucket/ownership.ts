@@ -1,4 +1,5 @@
 /** Decides which cluster may write to a prefix. The conditional write of each entry then excludes a second writer. */
+import { commandLine } from '#platform/command-line.ts';
 import type { Bucket } from './bucket.ts';
 import type { Catalog } from './catalog.ts';
 import { BucketError } from './errors.ts';
@@ -56,7 +57,7 @@ export function isTakenOver(known: Ownership | undefined, head: EntryHead): bool
 export function explainOtherPrefix(location: string, topics: readonly string[], problem = 'is another bucket'): string {
   return (
     `the old records of ${topics.slice(0, 3).join(', ')}${topics.length > 3 ? ' and other topics' : ''} are only in the bucket of this cluster, and ${location} ${problem}. ` +
-    'Use the previous --bucket. To change the bucket or the key, run `kafka-lite-cluster backup copy`. ' +
+    'Use the previous --bucket. To change the bucket or the key, see `kafka-lite-cluster backup copy --help`. ' +
     'If that bucket is lost, start without --bucket, and turn off remote.storage.enable'
   );
 }
@@ -289,7 +290,7 @@ export class Tenure {
     throw new BucketError(
       `the bucket belongs to ${owner}, which wrote to it at ${new Date(head.writtenAtMs).toISOString()}. Use an empty prefix in --bucket. ` +
         'If that cluster is gone and you need its data, stop this one, and run the command restore with an empty data directory. ' +
-        `To continue without its data, run \`kafka-lite-cluster config set broker default bucket.take.over=${takeOverToken(head)}\``,
+        `To continue without its data, run \`${commandLine`config set broker default bucket.take.over=${takeOverToken(head)} --bootstrap-server=HOST:PORT`}\``,
     );
   }
 

@@ -100,7 +100,7 @@ export class Seal {
     if (header[3] !== formatVersion) return `the backup has format version ${header[3]}. Use a newer version of this program`;
     if (this.#key === undefined) return 'the backup is encrypted. Pass its key with --bucket-key-file';
     if (header.readInt32BE(4) === 0)
-      return 'the backup is not encrypted. Remove --bucket-key-file. To encrypt it, run `kafka-lite-cluster backup copy`';
+      return 'the backup is not encrypted. Remove --bucket-key-file. To encrypt it, see `kafka-lite-cluster backup copy --help`';
     return 'the backup is encrypted with another key. Pass that key with --bucket-key-file';
   }
 }

@@ -307,7 +307,9 @@ describe('ownership', () => {
     const other = backup.start(new TestCluster(backup.host.platform.clock, 'other'));
     await backup.runForMs(100);
 
-    expect(other.status.problem).toMatch(/belongs to cluster original, .* run the command restore.* bucket.take.over=original:1`/);
+    expect(other.status.problem).toMatch(
+      /belongs to cluster original, .* run the command restore.* bucket.take.over=original:1 --bootstrap-server=HOST:PORT`/,
+    );
   });
 
   test('litestream#781: a restored cluster continues the numbers of the bucket after the original has fallen silent', async () => {

@@ -1,81 +1,106 @@
-/** Hints for users of rpk, kcat and Kafka's tools. They are shown only after the parser has rejected a command line. */
+import { commandLine, hideSecret } from '#platform/command-line.ts';
+import { optionValues } from './own-command.ts';
 
-const use = (command: string) => `Use: kafka-lite-cluster ${command}`;
-const keysAdvice = "To print keys and other parts of records use a format, as in: consume NAME -f '%k=%v\\n'.";
-const bootstrapAdvice = 'Name the brokers with --bootstrap-server, as in: -b localhost:8080';
+/** A fixed text, or one with the user's values: the argument after the words of the key, and the values of flags. */
+type Advice = string | ((name: string, valuesOf: ValuesOf) => string);
+/** Returns the values of the flags without secrets, or else the placeholder. */
+type ValuesOf = (placeholder: string, ...flags: string[]) => string[];
+
+const setTopicConfig: Advice = (name, valuesOf) =>
+  use(commandLine`config set topic ${name} ${valuesOf('SETTING=VALUE', '--set', '-s', '--config')}`);
+const use = (command: string) => `Use: ${command}`;
+const keysAdvice = (name: string) =>
+  `To print keys and other parts of records use a format: ${commandLine`consume ${name} --format=${'%k=%v\\n'}`}`;
+const bootstrapAdvice = 'Name the brokers with --bootstrap-server, as in: -b HOST:PORT';
 const loginAdvice = 'Put TLS and login settings into a file of Kafka client properties, and use --command-config=FILE.';
 
 /**
+ * Hints for users of rpk, kcat and Kafka's tools. They are shown only after the parser has rejected a command line.
+ *
  * Advice by what the user has typed. A key has the first words of a command, a flag, or both. A bar separates alternatives, and the first
- * match wins. A flag with `=TEXT` matches only a value that starts with TEXT. `NAME` in the advice becomes the argument after the words.
+ * match wins. A flag with `=TEXT` matches only a value that starts with TEXT.
  */
-export const hints: Readonly<Record<string, string>> = {
+export const hints: Readonly<Record<string, Advice>> = {
   // rpk's commands
-  'topic consume|read': use('consume NAME'),
-  'topic produce|write': use('produce NAME'),
-  'topic trim-prefix|trim|truncate|purge|clear': `${use('topic empty NAME')}\nTo delete only older records, use the console or DELETE /v1/topics/NAME/records.`,
-  'topic add-partitions': `${use('topic alter NAME --partitions=6')}\nThe number is the new total.`,
-  'topic alter-config|config': use('config set topic NAME retention.ms=7d'),
-  'topic describe-storage|info': use('topic describe NAME'),
-  'topic ls': use('topic list'),
-  'topic rm|remove': use('topic delete NAME'),
-  'group seek': use('group reset NAME --all-topics --to-earliest'),
-  'group offset-delete': use('group delete-offsets NAME --topic=orders'),
-  'group ls': use('group list'),
-  'cluster health': use('doctor -b localhost:8080'),
-  'cluster info|metadata|describe|logdirs|brokers': use('cluster status'),
-  'cluster config': use('config describe broker default'),
-  'quorum add-voter|remove-voter': `The controller chooses the voters. ${use('config set broker default controller.quorum.target.voters=5')}`,
-  'cluster quotas': use('quota list'),
-  'cluster partitions': use('cluster balance --dry-run'),
-  'registry|sr schema create': use('schema register orders-value order.avsc'),
-  'registry|sr schema get': use('schema get NAME'),
-  'registry|sr schema check-compatibility': use('schema check orders-value order.avsc'),
-  'registry|sr schema|subject delete': use('schema delete NAME'),
-  'registry|sr compatibility-level|mode': use('schema config'),
-  'registry|sr|schema-registry|schemas': use('schema list'),
-  'schema create': use('schema register NAME order.avsc'),
-  'security|acl user': use('user list'),
-  security: use('acl list'),
-  'acl create': use('acl add --user=alice --allow=read,write --topic=orders'),
-  'acl delete': use('acl remove --user=alice --topic=orders'),
-  'user create': use('user add NAME'),
-  'user delete|rm|del': use('user remove NAME'),
-  'user passwd|password|update|alter': 'To change the password use: kafka-lite-cluster user add NAME',
-  'container|redpanda start': use('up'),
-  start: use('up'),
-  version: use('--version'),
+  'topic consume|read': (name) => use(commandLine`consume ${name}`),
+  'topic produce|write': (name) => use(commandLine`produce ${name}`),
+  'topic trim-prefix|trim --offset=end|-o=end': (name) => use(commandLine`topic empty ${name}`),
+  'topic trim-prefix|trim': (name) => `To delete older records, use the console or DELETE /v1/topics/${name}/records.`,
+  'topic truncate|purge|clear': (name) => `To delete all records, use: ${commandLine`topic empty ${name}`}`,
+  'topic add-partitions': (name) => `${use(commandLine`topic alter ${name} --partitions=TOTAL`)}\nThe number is the new total.`,
+  'topic alter-config|config --delete|-d': (name, valuesOf) =>
+    use(commandLine`config unset topic ${name} ${valuesOf('SETTING', '--delete', '-d')}`),
+  'topic alter-config|config': setTopicConfig,
+  'topic describe-storage|info': (name) => use(commandLine`topic describe ${name}`),
+  'topic ls': use(commandLine`topic list`),
+  'topic rm|remove': (name) => use(commandLine`topic delete ${name}`),
+  'group seek --to=start': (name, valuesOf) =>
+    use(commandLine`group reset ${name} --topic=${valuesOf('TOPIC', '--topics').flatMap((list) => list.split(','))} --to-earliest`),
+  'group seek --to=end': (name, valuesOf) =>
+    use(commandLine`group reset ${name} --topic=${valuesOf('TOPIC', '--topics').flatMap((list) => list.split(','))} --to-latest`),
+  'group seek': 'See: kafka-lite-cluster group reset --help',
+  'group offset-delete': (name, valuesOf) => use(commandLine`group delete-offsets ${name} --topic=${valuesOf('TOPIC', '--topic', '-t')}`),
+  'group ls': use(commandLine`group list`),
+  'cluster health': `${use(commandLine`doctor`)}\nWithout -b HOST:PORT, it checks only this machine.`,
+  'cluster info|metadata|describe|logdirs|brokers': use(commandLine`cluster status`),
+  'cluster config': use(commandLine`config describe broker default`),
+  'quorum add-voter|remove-voter': `The controller chooses the voters. ${use(commandLine`config set broker default controller.quorum.target.voters=COUNT`)}`,
+  'cluster quotas': use(commandLine`quota list`),
+  'cluster partitions': use(commandLine`cluster balance --dry-run`),
+  'registry|sr schema create': (name, valuesOf) => use(commandLine`schema register ${name} ${valuesOf('FILE', '--schema')}`),
+  'registry|sr schema get': (name) => use(commandLine`schema get ${name}`),
+  'registry|sr schema check-compatibility': (name, valuesOf) => use(commandLine`schema check ${name} ${valuesOf('FILE', '--schema')}`),
+  'registry|sr schema delete': (name, valuesOf) =>
+    use(commandLine`schema delete ${name} --schema-version=${valuesOf('VERSION', '--schema-version')}`),
+  'registry|sr subject delete': (name) => use(commandLine`schema delete ${name}`),
+  'registry|sr compatibility-level|mode': use(commandLine`schema config`),
+  'registry|sr|schema-registry|schemas': use(commandLine`schema list`),
+  'schema create': (name, valuesOf) => use(commandLine`schema register ${name} ${valuesOf('FILE', '--schema')}`),
+  'security|acl user': use(commandLine`user list`),
+  security: use(commandLine`acl list`),
+  'acl create': use(commandLine`acl add --user=USER --allow=OPERATIONS --topic=TOPIC`),
+  'acl delete': use(commandLine`acl remove --user=USER --topic=TOPIC`),
+  'user create': (name) => use(commandLine`user add ${name}`),
+  'user delete|rm|del': (name) => use(commandLine`user remove ${name}`),
+  'user passwd|password|update|alter': (name) => `To change the password use: ${commandLine`user add ${name}`}`,
+  'container|redpanda start': use(commandLine`up`),
+  start: use(commandLine`up`),
+  version: use(commandLine`--version`),
   // Kafka's tools. `kafka-tool-options.ts` translates those that have the same arguments.
-  'delete-records': use('topic empty orders'),
-  'get-offsets|log-dirs': use('topic describe'),
-  'reassign-partitions|leader-election': use('cluster balance --dry-run'),
-  'broker-api-versions': use('cluster status'),
-  'server-start': use('broker --properties=server.properties'),
-  'acl --add': 'Use for example: kafka-lite-cluster acl add --user=alice --allow=read,write --topic=orders',
-  'acl --list': use('acl list'),
-  'acl --remove': 'Use for example: kafka-lite-cluster acl remove --user=alice --topic=orders',
+  'delete-records': 'To delete older records, use the console. To delete all records, use: kafka-lite-cluster topic empty TOPIC',
+  'get-offsets|log-dirs': use(commandLine`topic describe`),
+  'reassign-partitions|leader-election': use(commandLine`cluster balance --dry-run`),
+  'broker-api-versions': use(commandLine`cluster status`),
+  'server-start': use(commandLine`broker --properties=FILE`),
+  'acl --add': 'Use: kafka-lite-cluster acl add --user=USER --allow=OPERATIONS --topic=TOPIC',
+  'acl --list': use(commandLine`acl list`),
+  'acl --remove': 'Use: kafka-lite-cluster acl remove --user=USER --topic=TOPIC',
   '-L': 'To list topics with their leaders use: kafka-lite-cluster topic describe',
   // Flags of one command
-  'up --brokers|--nodes|-n': 'To choose the number of brokers use --count, as in: up --count=3',
-  'up|broker --replication-factor|--replicas|-r': 'For all new topics, use --config default.replication.factor=3.',
-  'up|broker --partitions': 'For all new topics, use --config num.partitions=3.',
+  'up --brokers|--nodes|-n': (_, valuesOf) =>
+    `To choose the number of brokers use --count=${valuesOf('COUNT', '--brokers', '--nodes', '-n')}`,
+  'up|broker --replication-factor|--replicas|-r': (_, valuesOf) =>
+    `For all new topics, use --config default.replication.factor=${valuesOf('COUNT', '--replication-factor', '--replicas', '-r')}.`,
+  'up|broker --partitions': (_, valuesOf) => `For all new topics, use --config num.partitions=${valuesOf('COUNT', '--partitions')}.`,
   'graduate --kafka': 'Remove --kafka. The command prints the commands that start Apache Kafka.',
-  'cluster --id': 'Write the id without --id, as in: cluster retire 4',
-  'topic create -c|--topic-config': 'Use --config, as in: topic create NAME --config retention.ms=7d',
-  'topic alter --config|--set': use('config set topic NAME retention.ms=7d'),
+  'cluster --id': 'Write the id without --id.',
+  'topic create -c|--topic-config': 'Write each setting as --config SETTING=VALUE.',
+  'topic alter --config|--set': setTopicConfig,
   'topic list|describe --exclude-internal': 'Internal topics are hidden, unless you add --internal.',
-  'topic describe -c|--print-configs': use('config describe topic NAME'),
-  'topic describe -a|-p|--print-all|--print-partitions':
-    'The command always shows the partitions. For settings, use: config describe topic NAME',
+  'topic describe -c|--print-configs': (name) => use(commandLine`config describe topic ${name}`),
+  'topic describe -a|-p|--print-all|--print-partitions': (name) =>
+    `The command always shows the partitions. For settings, use: ${commandLine`config describe topic ${name}`}`,
   'topic list|describe|delete -r|--regex': 'Name the topics; patterns are not supported.',
   'group reset --to': 'Use --to-earliest, --to-latest, --to-offset or --to-datetime.',
   'consume --property|--formatter-property': keysAdvice,
   'consume --timeout-ms': 'To stop at the end of the topic use --exit.',
-  'consume -n|--num': 'To stop after a number of records use --count, as in: consume NAME --count=10',
+  'consume -n|--num': (name, valuesOf) =>
+    `To stop after a number of records use: ${commandLine`consume ${name} --count=${valuesOf('COUNT', '-n', '--num')}`}`,
   'consume --include|--whitelist|-r|--regex': 'Name one topic; patterns are not supported.',
   'tail|consumer --from-beginning': 'To read from the beginning use "consume".',
-  'consumer --group': use('consume orders --group=readers'),
-  'produce --property|--reader-property': 'For lines with a key use --key-separator, as in: produce NAME -K :',
+  'consumer --group': (_, valuesOf) => use(commandLine`consume TOPIC --group=${valuesOf('GROUP', '--group')}`),
+  'produce --property|--reader-property': (name, valuesOf) =>
+    `For lines with a key use: ${commandLine`produce ${name} --key-separator=${valuesOf('SEPARATOR', '--property=key.separator')}`}`,
   'user add --password':
     'Other users of this machine can see arguments. Use --password-file=FILE, the variable KAFKA_LITE_NEW_PASSWORD, or the prompt.',
   // Flags of all commands
@@ -86,17 +111,21 @@ export const hints: Readonly<Record<string, string>> = {
 };
 
 /**
- * Finds the advice for a rejected command line. Values of flags never appear in it, because they can be secret.
+ * Finds the advice for a rejected command line.
  * @returns the advice about the command, and that about a flag which means the same in all commands
  */
 export function findHints(args: readonly string[]): { readonly command: string | undefined; readonly flag: string | undefined } {
+  const valuesOf: ValuesOf = (placeholder, ...flags) => {
+    const values = optionValues(args, ...flags);
+    return values.length === 0 ? [placeholder] : values.map(hideSecret);
+  };
   const matches = Object.entries(hints).flatMap(([key, advice]) => {
     const parts = key.split(' ').map((part) => part.split('|'));
     const flags = parts.at(-1)![0]!.startsWith('-') ? parts.pop() : undefined;
     const flagAt = flags === undefined ? undefined : args.findIndex((_, at) => flags.some((flag) => isFlagAt(args, at, flag)));
     if (flagAt === -1 || !parts.every((words, at) => words.includes(args[at] ?? ''))) return [];
-    const name = /^[\w.][\w.-]*$/.test(args[parts.length] ?? '') ? args[parts.length]! : 'NAME';
-    return [{ isGeneral: parts.length === 0, flagAt, advice: advice.replaceAll(/\bNAME\b/g, name) }];
+    const name = /^[^-]/.test(args[parts.length] ?? '') ? args[parts.length]! : 'NAME';
+    return [{ isGeneral: parts.length === 0, flagAt, advice: typeof advice === 'string' ? advice : advice(name, valuesOf) }];
   });
   const command = matches.find(({ isGeneral }) => !isGeneral);
   return { command: command?.advice, flag: matches.find(({ isGeneral, flagAt }) => isGeneral && flagAt !== command?.flagAt)?.advice };

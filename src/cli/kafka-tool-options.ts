@@ -1,4 +1,7 @@
+import { commandLine, hideSecret } from '#platform/command-line.ts';
 import { findHints } from './hints.ts';
+import { findOwnCommand } from './kafka-tools/own-commands.ts';
+import { optionValues } from './own-command.ts';
 
 /**
  * Options of Kafka's tools and kcat with their equivalents in this program, by command. An empty string means that the option can be
@@ -42,8 +45,7 @@ const subcommandsByOption: Readonly<Record<string, Readonly<Record<string, strin
 };
 
 /** Advice for `tail -f orders`, which is a habit from the program `tail`. */
-export const tailFormatAdvice =
-  'tail waits for new records without -f, which sets the output format. Use for example: kafka-lite-cluster tail orders';
+export const tailFormatAdvice = 'tail waits for new records without -f, which sets the output format. Use: kafka-lite-cluster tail TOPIC';
 
 /** The kinds of `config`, in the singular and plural. */
 const configKinds: ReadonlySet<string> = new Set(['topic', 'topics', 'broker', 'brokers', 'group', 'groups']);
@@ -85,21 +87,20 @@ function ownCommandName(typed: string): string {
 function suggestFlagOrder(args: readonly string[], commands: readonly string[]): string | undefined {
   const at = args.findIndex((arg) => commands.includes(arg));
   if (at < 1 || !args[0]!.startsWith('-')) return undefined;
-  const end = args.findIndex((arg, index) => index > at && arg.startsWith('-'));
-  const words = args.slice(at, end < 0 ? undefined : end).join(' ');
-  return `Write flags after the command, as in: kafka-lite-cluster ${words} ${splitOption(args[0]!)[0]} ...`;
+  const words = leadingArguments(args.slice(at));
+  return `Write ${splitOption(args[0]!)[0]} and other flags after the command: ${commandLine`${words}`}`;
 }
 
 /** Corrects `produce orders paid`, where the record is an argument. */
 function suggestPipe(error: string, [command, topic = '']: readonly string[]): string | undefined {
   if (command !== 'produce' || !error.includes('too many arguments')) return undefined;
-  return `Write records to stdin, as in: echo Hello | kafka-lite-cluster produce ${topic.startsWith('-') ? 'orders' : topic}`;
+  return `Write records to stdin, as in: echo VALUE | ${commandLine`produce ${topic.startsWith('-') ? 'TOPIC' : topic}`}`;
 }
 
 /** Corrects `acl add alice`. */
 function suggestUserFlag([command, action = '', name = '-']: readonly string[]): string | undefined {
   if (command !== 'acl' || !['add', 'list', 'remove'].includes(action) || name.startsWith('-')) return undefined;
-  return `Name the user with --user, as in: kafka-lite-cluster acl ${action} --user=${name}`;
+  return `Name the user with --user, as in: ${commandLine`acl ${action} --user=${name}`}`;
 }
 
 function suggestEquivalentCommand(args: readonly string[]): string | undefined {
@@ -112,39 +113,42 @@ function suggestEquivalentCommand(args: readonly string[]): string | undefined {
     if (command === first) return suggestNameArgument(command, rest);
     // Keep the subcommand of `topics list`.
     const isSubcommand = Object.values(subcommandsByOption[command] ?? {}).includes(rest[0] ?? '');
-    return `Use: kafka-lite-cluster ${command}${isSubcommand ? ` ${rest[0]}` : ''}`;
+    return `Use: ${commandLine`${command} ${isSubcommand ? leadingArguments(rest) : topicOf(command, rest)}`}`;
   }
-  const subject = optionValue(rest, command === 'group' ? '--group' : '--topic');
-  const named = subject ?? (action === 'list' || action === 'describe' ? '' : command.toUpperCase());
-  const counts = ['--partitions', '--replication-factor'].flatMap((option) => {
-    const count = action === 'create' || action === 'alter' ? optionValue(rest, option) : undefined;
-    return count === undefined ? [] : [`${option}=${count}`];
-  });
-  return ['Use: kafka-lite-cluster', command, action, named, ...counts].join(' ').trimEnd();
+  if (command === 'group' || command === 'topic')
+    return `Use: ${findOwnCommand(command === 'group' ? 'kafka-consumer-groups' : 'kafka-topics', rest)}`;
+  return `Use: ${commandLine`${command} ${action}`}`;
+}
+
+function leadingArguments(args: readonly string[]): string[] {
+  const end = args.findIndex((arg) => arg.startsWith('-'));
+  return args.slice(0, end < 0 ? undefined : end).map(hideSecret);
+}
+
+function topicOf(command: string, args: readonly string[]): string[] {
+  return command === 'consume' || command === 'produce' ? [optionValue(args, '--topic', '-t') ?? 'TOPIC'] : [];
 }
 
 /** Corrects commands such as `topic create --topic orders`, where the name must be an argument. */
 function suggestNameArgument(command: string, [action = '', ...rest]: readonly string[]): string | undefined {
   const option = command === 'topic' ? '--topic' : command === 'group' && action !== 'list' ? '--group' : undefined;
   const subject = option === undefined ? undefined : optionValue(rest, option);
-  return subject === undefined ? undefined : `Write the name without ${option}: kafka-lite-cluster ${command} ${action} ${subject}`;
+  return subject === undefined ? undefined : `Write the name without ${option}: ${commandLine`${command} ${action} ${subject}`}`;
 }
 
 /**
  * Returns an error for commands such as `config set broker num.partitions=7`, where the broker id is missing, and for
  * `config set orders retention.ms=7`, where the kind is missing.
  */
-function missingNameMessage([command, action, kind = '', setting = '']: readonly string[]): string | undefined {
+function missingNameMessage([command, action = '', kind = '', setting = '']: readonly string[]): string | undefined {
   if (command !== 'config') return undefined;
   const isSetting = action === 'set' ? setting.includes('=') : action === 'unset' && kind === 'broker' && setting.includes('.');
   const lacksName = isSetting || (action === 'describe' && /^(-|$)/.test(setting));
   if (lacksName && /^[^-]/.test(kind) && !configKinds.has(kind))
-    return `"${kind}" is not topic, broker or group. For a topic, use: config ${action} topic ${kind}${isSetting ? ` ${setting}` : ''}`;
+    return `"${kind}" is not topic, broker or group. For a topic, use: ${commandLine`config ${action} topic ${kind} ${isSetting ? hideSecret(setting) : []}`}`;
   if (!isSetting) return undefined;
-  const examples = { broker: [`1 ${setting}`, `default ${setting} for all brokers`], group: [`readers ${setting}`] }[kind] ?? [
-    `orders ${setting}`,
-  ];
-  return `the name of the ${kind} is missing, as in: ${examples.map((each) => `config ${action} ${kind} ${each}`).join(', or ')}`;
+  const corrected = commandLine`config ${action} ${kind} ${kind === 'broker' ? 'ID' : 'NAME'} ${hideSecret(setting)}`;
+  return `the name of the ${kind} is missing${kind === 'broker' ? ' (its id, or "default" for all brokers)' : ''}. Use: ${corrected}`;
 }
 
 /** Translates `config --alter --entity-type topics --entity-name orders --add-config retention.ms=1000` to `config set`. */
@@ -157,8 +161,10 @@ function suggestConfigCommand(args: readonly string[]): string | undefined {
   const ownName = type.replace(/s$/, '');
   const name =
     optionValue(args, '--entity-name') ?? optionValue(args, `--${ownName}`) ?? (args.includes('--entity-default') ? 'default' : 'NAME');
-  const settings = word === 'describe' ? '' : ` ${(optionValue(args, option) ?? '').replaceAll(',', ' ')}`;
-  return `Use: kafka-lite-cluster config ${word} ${ownName} ${name}${settings}`;
+  // Brackets enclose a list, as in cleanup.policy=[compact,delete].
+  const given = hideSecret(optionValue(args, option) ?? 'SETTING').split(/,(?![^[]*\])/);
+  const settings = word === 'describe' ? [] : given.map((setting) => setting.replace(/=\[(.*)\]$/, '=$1'));
+  return `Use: ${commandLine`config ${word} ${ownName} ${name} ${settings}`}`;
 }
 
 function splitOption(arg: string): [name: string, value: string | undefined] {
@@ -166,7 +172,6 @@ function splitOption(arg: string): [name: string, value: string | undefined] {
   return at < 0 ? [arg, undefined] : [arg.slice(0, at), arg.slice(at + 1)];
 }
 
-function optionValue(args: readonly string[], option: string): string | undefined {
-  const at = args.findIndex((arg) => splitOption(arg)[0] === option);
-  return at < 0 ? undefined : (splitOption(args[at]!)[1] ?? args[at + 1]);
+function optionValue(args: readonly string[], ...names: string[]): string | undefined {
+  return optionValues(args, ...names).at(-1);
 }

@@ -1,5 +1,6 @@
-import { expect, test } from 'vitest';
-import { nameTypedCommand, typedCommand } from './own-command.ts';
+import { expect, onTestFinished, test } from 'vitest';
+import { forgetInvocation, nameTypedCommand, rememberInvocation, typedCommand } from './own-command.ts';
+import { createProgram } from './program.ts';
 
 test.each([
   { script: '/clone/kafka-lite-cluster', npm: undefined, expected: './kafka-lite-cluster' },
@@ -17,4 +18,21 @@ test('the commands in a message start as the user typed this one, but no paths o
   expect(nameTypedCommand(message, 'npx kafka-lite-cluster')).toBe(
     'Usage: npx kafka-lite-cluster [options]. Run `npx kafka-lite-cluster up`, or: npx kafka-lite-cluster topic list. See ./kafka-lite-cluster up, npx kafka-lite-cluster up and npm i kafka-lite-cluster.',
   );
+});
+
+test.each([
+  ['doctor -b a:1', 'cluster retire 3 --bootstrap-server=HOST:PORT`.', 'cluster retire 3 --bootstrap-server=a:1`.'],
+  ['doctor --meta=a:1', "group describe 'a. b  `c`'. Then wait.", "group describe 'a. b  `c`' --meta=a:1. Then wait."],
+  ['doctor --meta=a:1', 'topic list -b b:2', 'topic list -b b:2'],
+  ['produce t --meta=a:1', 'produce t < FILE', 'produce t --meta=a:1 < FILE'],
+  ['up --port=9092 -- test -b x', 'cluster retire 3', 'cluster retire 3 --bootstrap-server=HOST:PORT'],
+  ['topic delete -b a:1 --help', 'topic delete orders', 'topic delete orders'],
+])('after "%s", the advice "%s" becomes "%s"', (typed, advice, expected) => {
+  rememberInvocation(
+    createProgram(undefined, () => {}),
+    typed.split(' '),
+  );
+  onTestFinished(forgetInvocation);
+
+  expect(nameTypedCommand(`kafka-lite-cluster ${advice}`, 'program')).toBe(`program ${expected}`);
 });

@@ -1,4 +1,6 @@
 import { join } from 'node:path';
+import type { Command } from 'commander';
+import { hideSecret, quoteForShell } from '#platform/command-line.ts';
 
 /** The command that the user types to start this program, for messages: with npx, from the folder of a clone, or installed. */
 export function typedCommand(
@@ -14,7 +16,75 @@ export function typedCommand(
   return system === 'win32' ? 'node kafka-lite-cluster' : './kafka-lite-cluster';
 }
 
-/** Replaces `kafka-lite-cluster` in the commands of a message with {@link typedCommand}, so that the user can paste them. */
+/**
+ * Matches a command in a message, and captures its arguments. The command ends with its line, its quotes or its sentence, or before a
+ * shell operator, a parenthesis, or two spaces.
+ */
+export const suggestedCommand =
+  /(?<![^\s`"'(]|npx )kafka-lite-cluster(?= [a-z[])((?: (?:'[^'\n]*'|(?<=[ =])"[^"\n]*"|\\'|[.,](?![\s.]|$)|\.+(?=[\w/\\])|[^\s`"'()<>|.,])+)+)/g;
+
+/** The flags that select a cluster and a login, with their other names here, in Kafka's tools, rpk and kcat. */
+const connectionSpellings: Readonly<Record<string, readonly string[]>> = {
+  '--meta': [],
+  '--bootstrap-server': ['-b', '--bootstrap-servers', '--brokers', '--broker-list', '-X=brokers', '-X=bootstrap.servers'],
+  '--command-config': ['--consumer.config', '--producer.config'],
+  '--registry': ['--schema-registry'],
+  '--registry-config': [],
+};
+
+/** Ends the commands in messages of brokers, which do not know how the reader connects. The CLI knows, and replaces it. */
+export const unknownAddress = '--bootstrap-server=HOST:PORT';
+
+/** The command line that this process runs. */
+let invocation: { readonly program: Command; readonly args: readonly string[] } | undefined;
+
+/** Makes {@link nameTypedCommand} repeat the connection flags of `args`. The parser may reject `args`. */
+export function rememberInvocation(program: Command, args: readonly string[]): void {
+  invocation = beforeSeparator(args).some((arg) => arg === '--help' || arg === '-h') ? undefined : { program, args };
+}
+
+export function forgetInvocation(): void {
+  invocation = undefined;
+}
+
+/** Makes the commands of a message ready to paste: they start with {@link typedCommand}, and have the user's connection flags. */
 export function nameTypedCommand(message: string, typed: string = typedCommand()): string {
-  return message.replace(/(?<![^\s`"'(]|npx )kafka-lite-cluster(?= [a-z[])/g, typed);
+  return message.replace(suggestedCommand, (_, rest: string) => {
+    const words: string[] = rest.match(/(?:\\'|'[^']*'|"[^"]*"|\S)+/g)!;
+    const before = beforeSeparator(words);
+    const own = before.filter((word) => word !== unknownAddress);
+    return [typed, ...own, ...connectionFlagsFor(own), ...words.slice(before.length)].join(' ');
+  });
+}
+
+function connectionFlagsFor(words: readonly string[]): string[] {
+  if (invocation === undefined || words.includes('--help') || connectionOf(words).size > 0) return [];
+  const { program, args } = invocation;
+  const connection = connectionOf(args);
+  // The user has named a cluster without its address, so the default address may belong to another cluster.
+  const isIndirect =
+    ['up', 'broker', 'graduate', 'adopt'].includes(args[0] ?? '') || optionValues(args, '--data', '--zookeeper', '--profile').length > 0;
+  if (isIndirect && connection.size === 0) connection.set('--bootstrap-server', 'HOST:PORT');
+  const { options } = words.reduce((command, word) => command.commands.find((each) => each.name() === word) ?? command, program);
+  return [...connection]
+    .filter(([flag]) => options.some(({ long }) => long === flag))
+    .map(([flag, value]) => `${flag}=${quoteForShell(hideSecret(value))}`);
+}
+
+function connectionOf(args: readonly string[]): Map<string, string> {
+  const entries = Object.entries(connectionSpellings);
+  return new Map(entries.flatMap(([flag, others]) => optionValues(args, flag, ...others).map((value) => [flag, value] as const)));
+}
+
+/** Finds the values of an option in unparsed arguments: `--name VALUE`, `--name=VALUE` or `-nVALUE`. `-X=key` finds `-X key=VALUE`. */
+export function optionValues(args: readonly string[], ...names: readonly string[]): string[] {
+  return beforeSeparator(args).flatMap((arg, at) => {
+    const next = args[at + 1] ?? '--';
+    const joined = /^(--[^=]+|-\w)$/.test(arg) && !next.startsWith('--') ? `${arg}=${next}` : arg.replace(/^(-\w)=?(?=.)/, '$1=');
+    return names.filter((name) => joined.startsWith(`${name}=`)).map((name) => joined.slice(name.length + 1));
+  });
+}
+
+function beforeSeparator(args: readonly string[]): readonly string[] {
+  return args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
 }

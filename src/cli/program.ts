@@ -18,6 +18,7 @@ import { addMainHelp, helpConfiguration } from './help.ts';
 import { addInteractiveClients } from './interactive/commands.ts';
 import { addJoinTokenCommand } from './join-token/command.ts';
 import { suggestCorrection, translateKafkaOptions } from './kafka-tool-options.ts';
+import { forgetInvocation, rememberInvocation } from './own-command.ts';
 import { Command, translateHelp } from './parser.ts';
 import { printExplanation, printNotice, printNotices } from './print.ts';
 import { addQuorumCommands } from './quorum/commands.ts';
@@ -36,7 +37,7 @@ import { addUpCommand } from './up/command.ts';
  */
 export async function run(args: readonly string[]): Promise<ExitCode> {
   const output = new StandardOutput();
-  return output.end(await executeCommand(args, output));
+  return output.end(await executeCommand(args, output).finally(forgetInvocation));
 }
 
 async function executeCommand(args: readonly string[], output: StandardOutput): Promise<ExitCode> {
@@ -47,6 +48,7 @@ async function executeCommand(args: readonly string[], output: StandardOutput): 
     code = result;
   };
   const program = createProgram(words, done, args);
+  rememberInvocation(program, args);
   try {
     // Shell completion scripts run `kafka-lite-cluster complete -- WORDS`.
     if (args[0] === 'complete' && args[1] === '--')

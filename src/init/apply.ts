@@ -17,6 +17,7 @@ import {
 import { minScramIterations, type ScramCredentialsImage } from '#metadata';
 import { pluralize } from '#notation';
 import type { Random } from '#platform';
+import { commandLine } from '#platform/command-line.ts';
 import { isRetriable, KafkaError } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import type { SchemaRegistry } from '#schemas/model/registry.ts';
@@ -126,7 +127,7 @@ async function updateTopic(cluster: Cluster, topic: DescribedTopic, known: Known
     if (wanted === undefined || (wanted === current && source === 'topic')) continue;
     if (!mayDeleteRecords(setting, current ?? '', wanted)) changes[setting] = wanted;
     else {
-      const fix = `Run "kafka-lite-cluster config set topic ${name} ${setting}=${wanted}" to apply it`;
+      const fix = `Run "${commandLine`config set topic ${name} ${setting}=${wanted} --bootstrap-server=HOST:PORT`}" to apply it`;
       warn(place.at('configs', setting).describe(wanted, `the topic keeps ${current}, because the change could delete records`, fix));
     }
   }
@@ -146,7 +147,7 @@ async function addUser(cluster: Cluster, user: DescribedUser, { credentials, ran
   const passwords = Map.groupBy(scramMechanisms, (mechanism) => user.passwordsByMechanism?.get(mechanism) ?? user.password);
   for (const [password, mechanisms] of passwords) {
     if (!(await hasOtherPassword(credentials(), name, password, mechanisms))) continue;
-    const fix = `Run "kafka-lite-cluster user add ${name}" to change it`;
+    const fix = `Run "${commandLine`user add ${name} --bootstrap-server=HOST:PORT`}" to change it`;
     return warn(place.describe(undefined, 'the user exists and keeps another password', fix));
   }
   // A crash can leave a user with only one mechanism.

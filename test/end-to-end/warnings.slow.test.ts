@@ -30,7 +30,7 @@ test('/readyz, doctor and metrics show risks until they are fixed, and a retired
     .poll(warnings, poll)
     .toEqual([
       expect.stringMatching(/no spare voter: 2 of its 3 voters are up\. Start broker 3\..*cluster retire 3/),
-      'The replicas of 8 partitions share a rack, although more racks exist. Run `kafka-lite-cluster cluster balance`.',
+      'The replicas of 8 partitions share a rack, although more racks exist. Run `kafka-lite-cluster cluster balance --bootstrap-server=HOST:PORT`.',
       expect.stringContaining('unbalanced: broker 1 has 8 preferred leaders, but broker 2 has 0'),
     ]);
   await expect

@@ -93,9 +93,9 @@ export function flagsOfCommands(): ReadonlySet<string> {
 
 /**
  * Parses a documented CLI command without running it. Returns the error, or undefined if the command is valid. Brackets around optional
- * arguments are ignored. Arguments may be missing, as in `topic describe`.
+ * arguments are ignored. Arguments may be missing, as in `group describe`, unless `isComplete` is set.
  */
-export function commandParseError(words: string): string | undefined {
+export function commandParseError(words: string, { isComplete = false } = {}): string | undefined {
   const program = createCliProgram();
   disableActions(program);
   try {
@@ -110,7 +110,7 @@ export function commandParseError(words: string): string | undefined {
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     const isForm = ['commander.missingArgument', 'commander.optionMissingArgument', 'commander.missingMandatoryOptionValue'];
-    return error.exitCode === 0 || isForm.includes(error.code) ? undefined : error.message;
+    return error.exitCode === 0 || (!isComplete && isForm.includes(error.code)) ? undefined : error.message;
   }
 }
 

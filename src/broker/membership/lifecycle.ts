@@ -1,5 +1,6 @@
 import type { ReportedLog } from '#metadata';
 import { backoffMs, backoffs, type Clock, type Logger, LogLimiter, NetworkError, type Timer, waitUpTo } from '#platform';
+import { commandLine } from '#platform/command-line.ts';
 import { type ErrorName, KafkaError } from '#protocol';
 import { brokerHeartbeat } from '#protocol/apis/broker-heartbeat.ts';
 import { type BrokerRegistrationRequest, brokerRegistration } from '#protocol/apis/broker-registration.ts';
@@ -57,7 +58,7 @@ export interface LifecycleOptions {
 
 /** The readiness message of a retired broker, with the operator's options. */
 export function explainRetirement(nodeId: number): string {
-  return `broker ${nodeId} is retired: stop it and delete its data directory (keep security/ca-key.pem and -stray directories if it has any), or let it join again with \`kafka-lite-cluster cluster retire ${nodeId} --cancel\``;
+  return `broker ${nodeId} is retired: stop it and delete its data directory (keep security/ca-key.pem and -stray directories if it has any), or let it join again with \`${commandLine`cluster retire ${nodeId} --cancel --bootstrap-server=HOST:PORT`}\``;
 }
 
 type LifecycleState = 'starting' | 'registered' | 'running' | 'stopping' | 'stopped';

@@ -62,7 +62,7 @@ test('user remove names the ACLs and quotas that remain, and --with-access remov
       'These ACLs and quotas remain, and apply again if a user with this name is added:',
       '  erin: allow read on topic orders',
       '  user erin, client id reports: producer_byte_rate=1000',
-      'Remove them with: kafka-lite-cluster user remove erin --with-access',
+      `Remove them with: kafka-lite-cluster user remove erin --with-access ${server}`,
       '',
     ].join('\n'),
   );

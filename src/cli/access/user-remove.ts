@@ -11,6 +11,7 @@ import {
   toAclFilters,
   type User,
 } from '#client';
+import { commandLine } from '#platform/command-line.ts';
 import { KafkaError } from '#protocol';
 import type { Acl } from '#security';
 import { CliError } from '../cli-error.ts';
@@ -138,7 +139,7 @@ function printResult(names: readonly string[], removed: readonly string[], acces
     print(
       `These ACLs and quotas remain, and apply again if a user with this name is added:\n${lines.map((line) => `  ${line}\n`).join('')}`,
     );
-    printExplanation(`Remove them with: kafka-lite-cluster user remove ${names.map(quote).join(' ')} --with-access\n`);
+    printExplanation(`Remove them with: ${commandLine`user remove ${names} --with-access`}\n`);
   }
 }
 
@@ -147,9 +148,4 @@ function formatAccess({ acls, quotas }: Access): string[] {
     ...groupAcls(acls).map(formatAclGroup),
     ...quotas.map(({ entity, values }) => `${formatQuotaEntity(entity)}: ${values.map(({ key, value }) => `${key}=${value}`).join(', ')}`),
   ];
-}
-
-/** Quotes a name for a shell if necessary. */
-function quote(name: string): string {
-  return /^[\w.@][\w.@-]*$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`;
 }

@@ -3,6 +3,7 @@ import type { PointChoice } from '#bucket';
 import { isSystemTopic } from '#client';
 import { datetimeExamples, formatBytes, parseTime, pluralize } from '#notation';
 import { nodePlatform } from '#platform';
+import { quoteForShell } from '#platform/command-line.ts';
 import { parseInteger } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type BucketFlags, openBucket } from '../common/bucket-flags.ts';
@@ -15,7 +16,6 @@ import {
 } from '../data-directories.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { printExplanation, printJson } from '../print.ts';
-import { quoteForShell } from '../quote-for-shell.ts';
 import { withInterruption } from './interruption.ts';
 import { explainTakeOver, howToContinue, restoreWithProgress, withRestoreSource } from './restore-with-progress.ts';
 

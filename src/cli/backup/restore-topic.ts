@@ -10,6 +10,7 @@ import { type Cluster, findUnfinishedRestore, lookUpTopic, restoreTopic, TopicIn
 import { findSimilarNames } from '#metadata';
 import { formatBytes, pluralize } from '#notation';
 import { ignoreError, nodePlatform, silentLogger } from '#platform';
+import { commandLine } from '#platform/command-line.ts';
 import { KafkaError } from '#protocol';
 import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
@@ -111,7 +112,7 @@ async function explainFailure(cluster: Cluster, source: RestoreSource, flags: Re
   const { topic, as: name = topic } = flags;
   const failure = asCliError(explainBucketError(error));
   const unfinished = await findUnfinishedRestore(cluster, name).catch(ignoreError);
-  const deleteIt = `kafka-lite-cluster topic delete ${name}`;
+  const deleteIt = commandLine`topic delete ${name}`;
   if (error instanceof TopicInUseError) {
     const finish = unfinished === undefined ? '' : ` To finish that restore, use --topic=${unfinished.topic} without --at and --point.`;
     return new CliError(`Nothing was restored, because ${error.message}.${finish}`, exitCodes.failed, {
@@ -127,7 +128,7 @@ async function explainFailure(cluster: Cluster, source: RestoreSource, flags: Re
     if (unfinished) steps.push(`${name} is incomplete, and its producers wait. First delete it with: ${deleteIt}`);
   } else if (unfinished) {
     if (error instanceof KafkaError && error.errorName === 'MESSAGE_TOO_LARGE')
-      steps.push(`Raise the limit with: kafka-lite-cluster config set topic ${name} max.message.bytes=SIZE`);
+      steps.push(`Raise the limit with: ${commandLine`config set topic ${name} max.message.bytes=SIZE`}`);
     steps.push(`${name} is incomplete, and its producers wait. Run the same command to continue, or give up with: ${deleteIt}`);
   }
   return steps.length === 0 ? failure : new CliError(failure.message, failure.exitCode, { cause: error, help: steps.join('\n') });

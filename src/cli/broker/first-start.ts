@@ -1,7 +1,8 @@
+import { dirname } from 'node:path';
 import type { FirstAdmin } from '#certificates';
 import { formatAddress, isLoopback, type Logger } from '#platform';
+import { commandLine, quoteForShell } from '#platform/command-line.ts';
 import { printNotices } from '../print.ts';
-import { quoteForShell } from '../quote-for-shell.ts';
 
 /** Tells the user how to log in to a new secure cluster. Only a terminal gets the password, so that no log file has it. */
 export function announceAdmin(admin: FirstAdmin, log: Logger): void {
@@ -23,7 +24,7 @@ The cluster is secure: clients need TLS and a password.
   Certificate      ${caPath}
 
 Java, Kafka's tools and kafka-lite-cluster:
-  kafka-lite-cluster topic list --command-config=${quoteForShell(settingsPath)}
+  ${commandLine`topic list --command-config=${settingsPath}`}
 librdkafka:
   kcat -L -b ${address} -X security.protocol=SASL_SSL -X ssl.ca.location=${quoteForShell(caPath)} \\
     -X sasl.mechanisms=PLAIN -X sasl.username=${user} -X sasl.password='${password}'
@@ -33,7 +34,7 @@ kafkajs:
 curl:
   curl --cacert ${quoteForShell(caPath)} -u '${user}:${password}' https://${address}/list-topics
 
-To add a broker, run \`kafka-lite-cluster join-token\` here, and \`kafka-lite-cluster broker --join\` on its machine.
+To add a broker, run \`${commandLine`join-token --data=${dirname(dirname(keyPath))}`}\` here, and \`kafka-lite-cluster broker --join\` on its machine.
 That needs ${keyPath}, so back up this file, and keep it secret.
 ${isLoopback(broker.host) ? 'Other machines cannot connect. To allow this, restart the broker with --listen=0.0.0.0.\n' : ''}\
 Add at least two: a cluster of two brokers cannot make changes while one of them is down.

@@ -46,7 +46,7 @@ test.each([
   const credentials = { user: 'admin', password: 'secret' };
   const text = explainConnections({ broker: { host, port: 9092 }, credentials, settingsPath: 'a', caPath: 'b', keyPath: 'c' });
 
-  expect(text).toContain('`kafka-lite-cluster join-token`');
+  expect(text).toContain('`kafka-lite-cluster join-token --data=');
   expect(text).not.toContain('#');
   expect(text.includes('--listen=0.0.0.0')).toBe(hint);
 });

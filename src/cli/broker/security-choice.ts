@@ -1,9 +1,9 @@
 import { type Disk, isLoopback } from '#platform';
+import { hideSecret, quoteForShell } from '#platform/command-line.ts';
 import { secureMarkerFile } from '#storage/format/restore-marker.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { HostEnvironment } from '../host-environment.ts';
-import { quoteForShell } from '../quote-for-shell.ts';
 import { requireSameSecurity, type StartSecurity, securityVariables as variables } from '../same-security.ts';
 import type { BrokerSettings } from './options.ts';
 
@@ -41,7 +41,7 @@ type ListenerSettings = Pick<BrokerSettings, 'hosts'> & Partial<Pick<BrokerSetti
 export function requireSecurityChoice(settings: ListenerSettings, { insecure = false }: SecurityFlags, args: readonly string[]): void {
   const open = [settings.hosts, ...(settings.moreListeners ?? []).map(({ hosts }) => hosts)].flat().filter((host) => !isLoopback(host));
   if (open.length === 0 || insecure || hasSecureListener(settings)) return;
-  const command = ['kafka-lite-cluster', ...args].map((word) => quoteForShell(word)).join(' ');
+  const command = ['kafka-lite-cluster', ...args].map((word) => quoteForShell(hideSecret(word))).join(' ');
   throw new CliError(
     `Listening on ${[...new Set(open)].join(' and ')} allows other machines to connect. Choose --secure or --insecure.`,
     exitCodes.usage,

@@ -35,10 +35,7 @@ export function clusterUnregister(idText: string, flags: ClusterUnregisterFlags)
     if (!flags.moveReplicas) {
       const { brokers } = await alterGoals(cluster, { ...goal.request, validateOnly: true });
       const replicas = brokers.find(({ brokerId }) => brokerId === id)?.before.replicas ?? 0;
-      if (replicas > 0)
-        throw new CliError(
-          `Broker ${id} still has ${pluralize(replicas, 'replica')}. To move them, use: kafka-lite-cluster ${goal.command}`,
-        );
+      if (replicas > 0) throw new CliError(`Broker ${id} still has ${pluralize(replicas, 'replica')}. To move them, use: ${goal.command}`);
     }
     return runGoal(cluster, goal, { ...flags, yes: true }, { unregistered: id });
   };

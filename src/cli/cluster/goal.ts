@@ -1,6 +1,7 @@
 import type { Cluster, GoalProgress, GoalRequest } from '#client';
 import { formatBrokerIds, pluralize } from '#notation';
 import { sleep } from '#platform';
+import { commandLine } from '#platform/command-line.ts';
 import { requireTopic } from '../common/require-topic.ts';
 
 /** A goal of the cluster, as a command states it and reports on it. */
@@ -8,7 +9,7 @@ export interface Goal {
   readonly request: GoalRequest;
   /** As in "Cancelled the retirement of broker 4". */
   readonly name: string;
-  /** The command that states this goal, without the name of the program. */
+  /** The command that states this goal. */
   readonly command: string;
   /** The message when the goal is reached. */
   reachedMessage(wasAlready: boolean): string;
@@ -30,7 +31,7 @@ export function retirementGoal(ids: readonly number[], mayHaveCaKey = false): Go
   return {
     request: { retire: [...ids] },
     name: `the retirement of ${brokers}`,
-    command: `cluster retire ${ids.join(' ')}`,
+    command: commandLine`cluster retire ${ids}`,
     reachedMessage: (wasAlready) =>
       `B${brokers.slice(1)} ${is} ${wasAlready ? 'already ' : ''}retired. You can stop ${stop}. Keep what ends with -stray: it was not moved.${keyAdvice}`,
     pending: ({ retiring, retired }) => {
@@ -45,7 +46,7 @@ export function retirementGoal(ids: readonly number[], mayHaveCaKey = false): Go
 export const balanceGoal: Goal = {
   request: { balance: true },
   name: 'the balancing of the cluster',
-  command: 'cluster balance',
+  command: commandLine`cluster balance`,
   reachedMessage: (wasAlready) => `The cluster is ${wasAlready ? 'already ' : ''}balanced.`,
   pending: ({ balance }) => (balance ? 'all' : 'none'),
   isCancellable: ({ balance }) => balance,
@@ -62,7 +63,7 @@ export function replicationGoal(topic: string, replicationFactor: number | undef
   return {
     request: { replicationFactors: [{ topic, replicationFactor: replicationFactor ?? 1 }] },
     name: `the change of the replication factor of ${topic}`,
-    command: `topic alter ${topic} --replicas=${replicationFactor}`,
+    command: commandLine`topic alter ${topic} --replicas=${replicationFactor ?? 'COUNT'}`,
     reachedMessage: (wasAlready) =>
       `${topic} ${wasAlready ? 'already ' : ''}has ${pluralize(replicationFactor!, 'replica')} of each partition.`,
     pending: (progress) => (find(progress) !== undefined && find(progress)?.replicationFactor === replicationFactor ? 'all' : 'none'),

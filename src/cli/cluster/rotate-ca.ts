@@ -1,6 +1,7 @@
 import { openCertificates, Rotation, renewBrokerDirectories, updateClientSettings } from '#certificates';
 import { type Cluster, readQuorum } from '#client';
 import { type Disk, DiskError, nodePlatform } from '#platform';
+import { commandLine } from '#platform/command-line.ts';
 import { describeCluster } from '#protocol/apis/describe-cluster.ts';
 import type { SecurityFiles } from '#security';
 import { parseNodeId } from '../addresses.ts';
@@ -103,7 +104,7 @@ async function chooseBrokers(cluster: Cluster, excluded: readonly number[]): Pro
   const stopped = chosen.find((id) => !running.includes(id));
   if (stopped !== undefined)
     throw new CliError(
-      `Broker ${stopped} is not running, so it would not get a new certificate. Start it, retire it with \`cluster retire ${stopped}\`, or add --without=${[...excluded, stopped].join()}.`,
+      `Broker ${stopped} is not running, so it would not get a new certificate. Start it, retire it with \`${commandLine`cluster retire ${stopped}`}\`, or add --without=${[...excluded, stopped].join()}.`,
       exitCodes.notReady,
     );
   if (2 * voters.filter((id) => chosen.includes(id)).length <= voters.length)

@@ -17,7 +17,6 @@ import type { AdminFlags } from '../common/admin-flags.ts';
 import { confirm } from '../confirm.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation, printNotice, printNotices } from '../print.ts';
-import { quoteForShell } from '../quote-for-shell.ts';
 import { StopRequest } from '../records/stop-request.ts';
 import { describeFewerReplicas, describeFewVoters, formatPlan } from './format-plan.ts';
 import type { Goal } from './goal.ts';
@@ -88,7 +87,7 @@ async function pursueGoal(cluster: Cluster, goal: Goal, flags: GoalFlags, progre
     await alterGoals(cluster, { ...request, allowFewerReplicas: fewerReplicas !== undefined });
   }
 
-  const advice = adviceFor(goal, flags);
+  const advice = adviceFor(goal);
   if (flags.wait === false) return report('running', `The controller continues ${goal.name}.\n${advice}`, plan);
   const stop = new StopRequest(cluster.clock);
   const outcome = await watchGoal(cluster, goal, () => stop.code !== undefined).finally(stop.removeHandlers);
@@ -107,12 +106,9 @@ async function pursueGoal(cluster: Cluster, goal: Goal, flags: GoalFlags, progre
   }
 }
 
-/** The commands that watch and cancel a goal, with the flags that select this cluster. */
-function adviceFor({ command }: Goal, { meta, bootstrapServer, commandConfig }: GoalFlags): string {
-  const flags = Object.entries({ meta, 'bootstrap-server': bootstrapServer, 'command-config': commandConfig })
-    .map(([name, value]) => (value ? ` --${name}=${quoteForShell(value)}` : ''))
-    .join('');
-  return `  To watch it:   kafka-lite-cluster ${command}${flags}\n  To cancel it:  kafka-lite-cluster ${command} --cancel${flags}`;
+/** The commands that watch and cancel a goal. */
+function adviceFor({ command }: Goal): string {
+  return `  To watch it:   ${command}\n  To cancel it:  ${command.replace(/(?= -- )|$/, ' --cancel')}`;
 }
 
 /** Replaces a timeout or an unknown API with its cause. Returns other errors unchanged. */

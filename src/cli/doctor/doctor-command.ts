@@ -11,6 +11,7 @@ import { withCluster } from '../common/with-cluster.ts';
 import { defaultDataDirectory } from '../data-directories.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { nextStepOf } from '../group/lag-causes.ts';
+import { nameTypedCommand } from '../own-command.ts';
 import { print, printColoured, printExplanation } from '../print.ts';
 import { abortCommandOf } from '../transaction/transactions.ts';
 import { portProblem } from '../up/free-ports.ts';
@@ -33,7 +34,8 @@ export async function runDoctor(flags: DoctorFlags): Promise<ExitCode> {
   if (flags.data !== undefined) findings.push(...(await (await import('./data-findings.ts')).dataFindings(flags.data)));
   if (hasBootstrapServers(flags)) findings.push(...(await checkCluster(flags)));
   else findings.push(portFinding(port, await portProblem(port, loopbackHosts)));
-  if (flags.json) print(`${JSON.stringify({ healthy: !hasFailedCheck(findings), findings })}\n`);
+  const completed = findings.map((finding) => ({ ...finding, advice: finding.advice && nameTypedCommand(finding.advice) }));
+  if (flags.json) print(`${JSON.stringify({ healthy: !hasFailedCheck(findings), findings: completed })}\n`);
   else findings.forEach(printFinding);
   return hasFailedCheck(findings) ? exitCodes.failed : exitCodes.ok;
 }

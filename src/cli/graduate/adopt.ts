@@ -1,9 +1,9 @@
 import { dirname } from 'node:path';
 import { type AdoptedBroker, adoptFromKafka } from '#migrate/graduate/index.ts';
 import { formatAddress, isLoopback } from '#platform';
+import { quoteForShell } from '#platform/command-line.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation } from '../print.ts';
-import { quoteForShell } from '../quote-for-shell.ts';
 import { changeStoppedCluster } from './stopped-cluster.ts';
 
 export interface AdoptFlags {

@@ -11,6 +11,7 @@ import {
 } from '#migrate/graduate/index.ts';
 import { formatBytes } from '#notation';
 import { DiskError, nodePlatform } from '#platform';
+import { quoteForShell } from '#platform/command-line.ts';
 import { parsePort } from '../addresses.ts';
 import { withRestoreSource } from '../backup/restore-with-progress.ts';
 import { CliError } from '../cli-error.ts';
@@ -19,7 +20,6 @@ import { progressBar } from '../common/progress.ts';
 import { defaultDataDirectory } from '../data-directories.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation, printNotice } from '../print.ts';
-import { quoteForShell } from '../quote-for-shell.ts';
 import { changeStoppedCluster } from './stopped-cluster.ts';
 
 const progressLineIntervalMs = 10_000;

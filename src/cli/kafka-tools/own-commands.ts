@@ -1,4 +1,4 @@
-import { quoteForShell } from '../quote-for-shell.ts';
+import { hideSecret, quoteForShell } from '#platform/command-line.ts';
 
 /**
  * Our commands for everything that Kafka's tools can do, by tool. A key is an option or an action of the tool, and the first match wins. The
@@ -9,7 +9,7 @@ export const ownCommands: Readonly<Record<string, Readonly<Record<string, string
   'kafka-acls': {
     '--remove': 'acl remove --user=USER --topic=TOPIC',
     '--list': 'acl list',
-    '': 'acl add --user=USER --allow=read,write --topic=TOPIC',
+    '': 'acl add --user=USER --allow=OPERATIONS --topic=TOPIC',
   },
   'kafka-broker-api-versions': { '': 'cluster status' },
   'kafka-cluster': { unregister: 'cluster retire ID', '': 'cluster status' },
@@ -38,7 +38,7 @@ export const ownCommands: Readonly<Record<string, Readonly<Record<string, string
   'kafka-leader-election': { unclean: 'topic recover', UNCLEAN: 'topic recover', '': 'cluster balance --dry-run' },
   'kafka-log-dirs': { '': 'topic describe' },
   'kafka-metadata-quorum': {
-    'add-controller': 'config set broker default controller.quorum.target.voters=5',
+    'add-controller': 'config set broker default controller.quorum.target.voters=COUNT',
     'remove-controller': 'cluster retire ID --dry-run',
     '': 'quorum describe',
   },
@@ -69,12 +69,11 @@ const sharedOptions: Readonly<Record<string, RegExp>> = {
   'topic create': /^--(partitions|replication-factor|config|if-not-exists)$/,
   'topic alter': /^--partitions$/,
 };
-const connectionOptions = /^--(bootstrap-server|command-config)$/;
 
 /** Translates the command line of one of Kafka's tools to the command of this program that does the same. */
 export function findOwnCommand(tool: string, args: readonly string[]): string {
   const words = args.flatMap((arg) => /^(--[^=]+)=(.*)$/s.exec(arg)?.slice(1) ?? [arg]);
-  const valueAt = (index: number) => (index < 0 || words[index + 1]?.startsWith('--') ? undefined : words[index + 1]);
+  const valueAt = (index: number) => (index < 0 || /^-\D/.test(words[index + 1] ?? '') ? undefined : words[index + 1]);
   const [, template = '--help'] = Object.entries(ownCommands[tool] ?? {}).find(([key]) => key === '' || words.includes(key)) ?? [];
   if (template.endsWith('--help')) return `kafka-lite-cluster ${template}`;
   const command = template.replace(/\b(TOPIC|GROUP)\b/, (name) => {
@@ -83,9 +82,9 @@ export function findOwnCommand(tool: string, args: readonly string[]): string {
   });
   const shared = sharedOptions[template.split(' ', 2).join(' ')];
   const options = words.flatMap((word, index) => {
-    if (!connectionOptions.test(word) && !shared?.test(word)) return [];
+    if (!shared?.test(word)) return [];
     const value = valueAt(index);
-    return [value === undefined ? word : `${word}=${quoteForShell(value)}`];
+    return [value === undefined ? word : `${word}=${quoteForShell(hideSecret(value))}`];
   });
   return ['kafka-lite-cluster', command, ...options].join(' ');
 }

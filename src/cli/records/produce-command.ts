@@ -1,6 +1,7 @@
 import { type Cluster, ExactCopy, type KnownTopic, newIdentity, type ParsedRecord, Partitioner, Producer } from '#client';
 import { formatBytes, pluralize } from '#notation';
 import { awaitLater, describeStandardInput, nodePlatform, resultWithin, silentLogger } from '#platform';
+import { commandLine } from '#platform/command-line.ts';
 import type { RecordInput } from '#protocol';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type Progress, progressBar } from '../common/progress.ts';
@@ -41,10 +42,7 @@ export async function runProduce(argument: string | undefined, flags: ProduceFla
   const plan = readProduceFlags(flags);
   const { bytes, isDirectory } = describeStandardInput();
   if (isDirectory)
-    throw new CliError(
-      `The input is a directory. Use a file, for example: kafka-lite-cluster produce ${name} < records.txt.`,
-      exitCodes.usage,
-    );
+    throw new CliError(`The input is a directory. Use a file, for example: ${commandLine`produce ${name}`} < FILE`, exitCodes.usage);
   return withCluster(flags, async (cluster, credentials) => {
     const encoder = new InputEncoder(name, connectToSchemas(cluster, credentials, flags), flags);
     const topic = await requireTopic(cluster, name);

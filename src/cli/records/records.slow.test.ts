@@ -165,7 +165,7 @@ describe('produce and consume with a running broker', { timeout: 60_000 }, () =>
   test.skipIf(process.platform === 'win32')('produce rejects a directory as its input', async () => {
     const program = runMainInShell(['produce', 'typed', server], '< .');
     expect(await program.ended).toBe(2);
-    expect(program.errors).toContain('The input is a directory. Use a file, for example: kafka-lite-cluster produce typed < records.txt.');
+    expect(program.errors).toMatch(/The input is a directory\. Use a file, for example: kafka-lite-cluster produce typed --\S+ < FILE/);
   });
 
   test.skipIf(spawnSync('script', ['--version']).status !== 0)('produce on a terminal explains how to end the input', async () => {

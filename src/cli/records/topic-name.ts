@@ -1,3 +1,4 @@
+import { commandLine } from '#platform/command-line.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 
@@ -7,6 +8,6 @@ export function topicNameFrom(command: string, argument: string | undefined, fla
     throw new UsageError('--topic', flag, `conflicts with the argument ${argument}`, 'Use one topic');
   const name = argument ?? flag;
   if (name === undefined || name === '')
-    throw new CliError(`The topic name is missing. Use for example: kafka-lite-cluster ${command} orders.`, exitCodes.usage);
+    throw new CliError(`The topic name is missing. Use: ${commandLine`${command} TOPIC`}`, exitCodes.usage);
   return name;
 }

@@ -1,6 +1,7 @@
 import { type Cluster, describeBrokers } from '#client';
 import { copyRecords, findOrCreateTarget, type StartedCopy, startCopy } from '#migrate/copy/index.ts';
 import { pluralize, splitList } from '#notation';
+import { commandLine } from '#platform/command-line.ts';
 import { zeroUuid } from '#protocol';
 import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
@@ -59,7 +60,7 @@ async function isSameCluster(source: Cluster, target: Cluster): Promise<boolean>
 
 function sameTopicError(topic: string): CliError {
   return new CliError(
-    `Cannot copy ${topic} onto itself. Add a new name, as in "topic copy ${topic} ${topic}-copy", or another cluster with --to=HOST:PORT.`,
+    `Cannot copy ${topic} onto itself. Add a new name, as in "${commandLine`topic copy ${topic} NEW_NAME`}", or another cluster with --to=HOST:PORT.`,
     exitCodes.usage,
   );
 }

@@ -1,5 +1,6 @@
 import { type Cluster, deleteRecordsBefore, exactJson, isSystemTopic, readPartitionTotals, readTopicSettings, sumTotals } from '#client';
 import { pluralize, splitList } from '#notation';
+import { commandLine } from '#platform/command-line.ts';
 import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { kafkaErrorAsCliError } from '../common/kafka-failure.ts';
@@ -46,10 +47,10 @@ async function checkDeletable(cluster: Cluster, name: string): Promise<void> {
   if (policy === undefined || policy === null || !splitList(policy).includes('compact') || splitList(policy).includes('delete')) return;
   throw new CliError(`${name} is compacted. Kafka deletes records by offset only if cleanup.policy contains "delete".`, exitCodes.usage, {
     help: `To delete one key, write a tombstone:
-  echo KEY: | kafka-lite-cluster produce ${name} -K : --tombstone
+  echo KEY: | ${commandLine`produce ${name} -K: --tombstone`}
 To delete all records, allow deletion for a moment. Consumers get no tombstones for them:
-  kafka-lite-cluster config set topic ${name} cleanup.policy=compact,delete
-  kafka-lite-cluster topic empty ${name}
-  kafka-lite-cluster config set topic ${name} cleanup.policy=compact`,
+  ${commandLine`config set topic ${name} cleanup.policy=compact,delete`}
+  ${commandLine`topic empty ${name}`}
+  ${commandLine`config set topic ${name} cleanup.policy=compact`}`,
   });
 }

@@ -17,6 +17,7 @@ import {
 } from '#client';
 import { formatDuration, pluralize } from '#notation';
 import { escapeControlCharacters } from '#platform';
+import { commandLine } from '#platform/command-line.ts';
 import { KafkaError } from '#protocol';
 import { CliError, UsageError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
@@ -27,7 +28,6 @@ import { withCluster } from '../common/with-cluster.ts';
 import { confirm } from '../confirm.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation, printNotice } from '../print.ts';
-import { quoteForShell } from '../quote-for-shell.ts';
 
 export interface TransactionListFlags extends AdminFlags {
   open?: boolean;
@@ -90,7 +90,7 @@ export async function transactionDescribe(id: string, flags: AdminFlags): Promis
   if (rows.length > 0) print(`\n${formatTable(['TOPIC', 'PARTITION', 'START-OFFSET', 'BLOCKED-GROUPS'], rows)}`);
   if (transaction.state === 'Ongoing') {
     const remaining = formatMs(Math.max(0, transaction.timeoutMs - (transaction.ageMs ?? 0)));
-    const command = `kafka-lite-cluster transaction abort ${escapeControlCharacters(quoteForShell(id))}`;
+    const command = escapeControlCharacters(commandLine`transaction abort ${id}`);
     printExplanation(`\nIt times out in ${remaining}. To abort it now and fence its producer, run: ${command}\n`);
   }
   return exitCodes.ok;
@@ -121,7 +121,7 @@ export async function transactionFindHanging(flags: FindHangingFlags): Promise<E
 
 /** The command that aborts a hanging transaction. */
 export function abortCommandOf({ topic, partition, startOffset }: TransactionStart): string {
-  return `kafka-lite-cluster transaction abort --topic=${topic} --partition=${partition} --start-offset=${startOffset}`;
+  return commandLine`transaction abort --topic=${topic} --partition=${partition} --start-offset=${startOffset}`;
 }
 
 /** `transaction abort`: aborts a transaction through its coordinator, or a hanging one with a marker. */

@@ -1,3 +1,4 @@
+import { hideSecret, quoteForShell } from '#platform/command-line.ts';
 import { addBrokerOptions } from '../broker/flags.ts';
 import { CliError } from '../cli-error.ts';
 import { exitCodes, exitCodesHelp } from '../exit-codes.ts';
@@ -53,7 +54,7 @@ ${exitCodesHelp({
       const flags = up.opts<UpFlags>();
       if (args.length !== (words?.length ?? 0))
         throw new CliError(
-          `up takes no arguments. To run a command with the cluster: kafka-lite-cluster up -- ${args.join(' ')} (in PowerShell, write "--" with the quotes)`,
+          `up takes no arguments. To run a command with the cluster: kafka-lite-cluster up -- ${args.map((arg) => quoteForShell(hideSecret(arg))).join(' ')} (in PowerShell, write "--" with the quotes)`,
           exitCodes.usage,
         );
       if (words === undefined) {

@@ -1,5 +1,6 @@
 import { expectBrokers, runsInImage, saveBrokerAddress } from '#container/status.ts';
 import { type Clock, nodePlatform, type Platform, sleep } from '#platform';
+import { commandLine } from '#platform/command-line.ts';
 import { type PlannedBroker, type SupervisedBroker, superviseBrokers } from '#supervisor';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation, printNotice } from '../print.ts';
@@ -90,7 +91,7 @@ export async function startBrokers(
   while (plan.securityFiles?.find('newAdmin') !== undefined && !isStopping()) await sleep(clock, pollIntervalMs);
   for (const { id } of brokers.filter(({ isRetired }) => isRetired).map(({ plan }) => plan))
     printNotice(
-      `note: Broker ${id} is retired, and stays outside the cluster. To take it back: kafka-lite-cluster cluster retire ${id} --cancel`,
+      `note: Broker ${id} is retired, and stays outside the cluster. To take it back: ${commandLine`cluster retire ${id} --cancel`}`,
     );
   return { ...plan, brokers: brokers.filter(({ isRetired }) => !isRetired).map(({ plan }) => plan) };
 }

@@ -1,5 +1,6 @@
 import type { EnvironmentSettings } from '#container';
 import { type Disk, loopbackHosts, maxPort } from '#platform';
+import { commandLine } from '#platform/command-line.ts';
 import type { SecurityFiles } from '#security';
 import { containerMemoryNotes, containerMemoryPerBroker, heapLimitEnvironment, type PlannedBroker } from '#supervisor';
 import { parseInteger, parsePort } from '../addresses.ts';
@@ -151,6 +152,6 @@ function unusedDataNotes(dataDirectory: string, count: number, disk: Disk): stri
   const largest = unused.at(-1);
   if (largest === undefined) return [];
   return [
-    `${dataDirectory} also has data of ${nameBrokers(unused)}. Use --count=${largest} to start them too, or remove them from the cluster: kafka-lite-cluster cluster retire ${unused.join(' ')}. If they are retired, you can delete their data.`,
+    `${dataDirectory} also has data of ${nameBrokers(unused)}. Use --count=${largest} to start them too, or remove them from the cluster: ${commandLine`cluster retire ${unused}`}. If they are retired, you can delete their data.`,
   ];
 }

@@ -1,4 +1,5 @@
 import type { Layout } from '#metadata';
+import { commandLine } from '#platform/command-line.ts';
 import { type CertificateExpiry, certificateFindings } from './certificate-findings.ts';
 import { type ClockSkew, clockFindings } from './clock-findings.ts';
 import { type DirectoryStatus, directoryFindings } from './disk-findings.ts';
@@ -93,7 +94,7 @@ function brokerFinding({ id, address, reached, reason, isSecurityError }: Broker
       what,
       level: 'fail',
       seen: `registered at ${address}, but it has stopped or is still starting (fenced)`,
-      advice: `Start the broker. If it will not return, retire it: kafka-lite-cluster cluster retire ${id}`,
+      advice: `Start the broker. If it will not return, retire it: ${commandLine`cluster retire ${id}`}`,
       kafkaAdvice: 'Start the broker. If it will not return, use kafka-reassign-partitions.sh, and then `kafka-cluster.sh unregister`.',
     };
   if (isSecurityError) return { what, level: 'fail', seen: reason.replace(/^connecting/, 'cannot connect') };
@@ -164,7 +165,7 @@ function replicationFactorFindings(partitions: readonly PartitionStatus[], broke
       what: 'Replication factor',
       level: 'warn',
       seen: `${listNames(topics)} with fewer than ${expected} replicas in a cluster of ${brokers} brokers`,
-      advice: `Unless this is intended, run \`kafka-lite-cluster topic alter TOPIC --replicas=${expected}\`, or \`cluster balance\` for internal topics.`,
+      advice: `Unless this is intended, run \`${commandLine`topic alter TOPIC --replicas=${expected}`}\`, or \`kafka-lite-cluster cluster balance\` for internal topics.`,
       kafkaAdvice: 'Unless this is intended, add replicas with kafka-reassign-partitions.sh.',
     },
   ];

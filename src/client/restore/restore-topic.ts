@@ -1,7 +1,9 @@
 /** Brings one topic of a restore point back into a running cluster. */
+
 import type { RestoredPartition, RestorePoint } from '#bucket';
 import { managedByRegistry, replicationFactorOf, restoreInProgress, type TopicImage } from '#metadata';
 import { formatBytes, formatSetting, pluralize } from '#notation';
+import { commandLine } from '#platform/command-line.ts';
 import { KafkaError } from '#protocol';
 import { deleteRecordsBefore } from '../admin/change-topics.ts';
 import { isSystemTopic } from '../admin/list-topics.ts';
@@ -123,7 +125,7 @@ async function findRetentionWarnings(
   const [retentionMs, retentionBytes] = [Number(settings.get('retention.ms')), Number(settings.get('retention.bytes'))];
   const now = cluster.clock.now();
   const warn = (setting: string, limit: string) =>
-    `Retention will soon delete restored records, because they exceed ${setting}=${limit}. To keep them, run now: kafka-lite-cluster config set topic ${name} ${setting}=-1`;
+    `Retention will soon delete restored records, because they exceed ${setting}=${limit}. To keep them, run now: ${commandLine`config set topic ${name} ${setting}=-1`}`;
   const isTooOld = retentionMs >= 0 && oldestTimes.some((oldestMs = now) => now - oldestMs > retentionMs);
   const isTooLarge = retentionBytes >= 0 && stored.some(({ bytes }) => bytes > retentionBytes);
   return [

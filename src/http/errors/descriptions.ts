@@ -108,7 +108,7 @@ const httpErrors: Readonly<Record<string, ErrorDescription>> = {
 };
 
 const retryLater = 'Retry after the time in Retry-After.';
-const grantAccess = 'Grant the access with kafka-lite-cluster acl, or log in as another user.';
+const grantAccess = 'Grant the access (see kafka-lite-cluster acl add --help), or log in as another user.';
 
 /** Hints for errors of Kafka. Others get a general hint. */
 const kafkaHints: Partial<Record<ErrorName, string>> = {

@@ -1,4 +1,5 @@
 /** Protects the topic of the built-in schema registry. Without its schemas, the records of other topics cannot be read. */
+import { commandLine } from '#platform/command-line.ts';
 import { type ErrorName, KafkaError } from '#protocol';
 import { readConfig } from './read.ts';
 
@@ -14,7 +15,7 @@ export function isManagedByRegistry(configs: ReadonlyMap<string, string>): boole
 export function registryTopicError(errorName: ErrorName, topic: string, rule: string): KafkaError {
   return new KafkaError(
     errorName,
-    `topic ${topic} contains the schemas of the built-in registry, so it ${rule}. To do this on purpose, first run: kafka-lite-cluster config unset topic ${topic} ${managedByRegistry}`,
+    `topic ${topic} contains the schemas of the built-in registry, so it ${rule}. To do this on purpose, first run: ${commandLine`config unset topic ${topic} ${managedByRegistry} --bootstrap-server=HOST:PORT`}`,
   );
 }
 

@@ -1,5 +1,7 @@
 /** Risks of a cluster that still works. /readyz, `doctor` and the metrics all use these rules. */
+
 import { formatBrokerIds, pluralize } from '#notation';
+import { commandLine } from '#platform/command-line.ts';
 import type { Layout } from './layout.ts';
 import { countPoorlySpread, explainImbalance } from './loads.ts';
 
@@ -17,7 +19,7 @@ export interface ClusterWarning {
 /** Finds the problems that a balance repairs. */
 export function findLayoutWarnings(layout: Layout): ClusterWarning[] {
   const warnings: ClusterWarning[] = [];
-  const advice = 'Run `kafka-lite-cluster cluster balance`.';
+  const advice = 'Run `kafka-lite-cluster cluster balance --bootstrap-server=HOST:PORT`.';
   const poorlySpread = countPoorlySpread(layout);
   if (poorlySpread > 0) {
     const problem = `the replicas of ${pluralize(poorlySpread, 'partition')} share a rack, although more racks exist`;
@@ -36,9 +38,9 @@ export function countSpareVoters(voters: number, down: number): number {
 /** Says how a quorum gets a spare voter again. @param down the voters that are down */
 export function adviseOnVoters(down: readonly number[]): string {
   if (down.length === 0)
-    return 'Run at least three brokers. If you have them, run `kafka-lite-cluster config set broker default controller.quorum.target.voters=3`.';
-  const id = down.length === 1 ? down[0] : 'ID';
-  return `Start ${formatBrokerIds(down)}. If a broker will not return, add another one and run \`kafka-lite-cluster cluster retire ${id}\`.`;
+    return 'Run at least three brokers. If you have them, run `kafka-lite-cluster config set broker default controller.quorum.target.voters=3 --bootstrap-server=HOST:PORT`.';
+  const id = down.length === 1 ? down[0]! : 'ID';
+  return `Start ${formatBrokerIds(down)}. If a broker will not return, add another one and run \`${commandLine`cluster retire ${id} --bootstrap-server=HOST:PORT`}\`.`;
 }
 
 /** Warns if the failure of one voter would stop all metadata changes. That is normal in a cluster of one broker, which gets no warning. */

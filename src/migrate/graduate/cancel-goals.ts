@@ -1,5 +1,6 @@
 import { goalRecords, type MetadataImage, readGoals } from '#metadata';
 import { pluralize } from '#notation';
+import { commandLine } from '#platform/command-line.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 
 /** Metadata records, and one notice for each change that they make. */
@@ -17,9 +18,9 @@ const advice = {
     replicate: () => 'To finish it, use kafka-reassign-partitions.sh.',
   },
   'kafka-lite-cluster': {
-    retire: (id: number) => `To resume it, run kafka-lite-cluster cluster retire ${id}.`,
+    retire: (id: number) => `To resume it, run ${commandLine`cluster retire ${id}`}.`,
     balance: 'To resume it, run kafka-lite-cluster cluster balance.',
-    replicate: (topic: string, factor: number) => `To resume it, run kafka-lite-cluster topic alter ${topic} --replicas=${factor}.`,
+    replicate: (topic: string, factor: number) => `To resume it, run ${commandLine`topic alter ${topic} --replicas=${factor}`}.`,
   },
 } as const;
 

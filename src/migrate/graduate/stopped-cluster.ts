@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { type BrokerImage, EffectiveConfigs, type MetadataImage, MetadataLoader } from '#metadata';
 import { type Disk, InvalidInputError, type Network, type Platform, UserError } from '#platform';
+import { commandLine } from '#platform/command-line.ts';
 import { KafkaError } from '#protocol';
 import { StoppedQuorum } from '#raft';
 import { SecurityFiles } from '#security';
@@ -91,7 +92,7 @@ function stoppedBrokers(image: MetadataImage, { directories, voterIds }: Stopped
     if (directory === undefined)
       throw new KafkaError(
         'INVALID_REQUEST',
-        `the data directory of broker ${broker.id} is missing. Pass the directories of all brokers, or retire the broker with kafka-lite-cluster cluster retire ${broker.id} while the cluster is running`,
+        `the data directory of broker ${broker.id} is missing. Pass the directories of all brokers, or retire the broker with \`${commandLine`cluster retire ${broker.id}`}\` while the cluster is running`,
       );
     const files = new SecurityFiles({ ...platform, dataDirectory: directory });
     const security = files.exists ? files : undefined;

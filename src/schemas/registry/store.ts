@@ -163,7 +163,7 @@ export class RegistryStore {
     const reason = isManaged
       ? `another writer has appended to the topic ${schemasTopic} at offset ${offset}`
       : `it did not create the topic ${schemasTopic}`;
-    const fix = 'Use the other registry, or stop it and run: kafka-lite-cluster schema takeover';
+    const fix = 'Use the other registry, or stop it and run: kafka-lite-cluster schema takeover --bootstrap-server=HOST:PORT';
     return `The built-in schema registry is read-only, because ${reason}. ${fix}`;
   }
 

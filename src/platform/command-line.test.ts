@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { quoteForShell } from './quote-for-shell.ts';
+import { quoteForShell } from './command-line.ts';
 
 test.each([
   { word: '/var/data', linux: '/var/data', windows: '/var/data' },
