@@ -1,4 +1,5 @@
 import { formatBrokerIds, formatBytes, formatDuration, pluralize, resendGroupOf } from '#notation';
+import { commandLine } from '#platform/command-line.ts';
 import { awayAfterMs, type PartitionFacts, slowestUsualCommitMs } from '#protocol/extensions/group-history.ts';
 import { hasWaitingRecords } from '../groups/lag.ts';
 import { nameOf } from '../metadata.ts';
@@ -98,7 +99,7 @@ function findCauses(facts: GroupFacts, allLate: readonly LatePartition[]): LagCa
         level: 'note',
         title: 'Dead letters are waiting',
         evidence: `This group has no consumers. It remembers which dead letters of ${topic} were resent.`,
-        nextStep: `Resend the others on the page of the topic, or with "topic resend ${topic}".`,
+        nextStep: `Resend the others on the page of the topic, or with: ${commandLine`topic resend ${topic} --bootstrap-server=HOST:PORT`}`,
       },
     ];
   const states = classifyPartitions(facts, allLate);
