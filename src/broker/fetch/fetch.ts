@@ -122,8 +122,9 @@ async function readUntilDue(
       for (const target of rejected) if (plan.targets.has(target)) plan.targets.markChanged(target);
       const throttleTimeMs = quotasFor(reader, context, dependencies)?.countFetched(reading.bytes, caller) ?? 0;
       if (throttleTimeMs > 0) return { throttleTimeMs, errorCode: 'NONE', sessionId: plan.throttled(reading.reads), responses: [] };
-      if (!request.isUpload || caller.brokerId === undefined) countTraffic(reading.reads, reader, dependencies);
-      if (reader.type === 'consumer' && caller.connection !== undefined && caller.brokerId === undefined) {
+      const isObserver = reader.type === 'consumer' && (request.isProbe || (request.isUpload && caller.brokerId !== undefined));
+      if (!isObserver) countTraffic(reading.reads, reader, dependencies);
+      if (!isObserver && reader.type === 'consumer' && caller.connection !== undefined && caller.brokerId === undefined) {
         const sender = { clientId: caller.clientId, maxWaitMs: request.maxWaitMs };
         dependencies.fetchPositions.record(caller.connection, sender, reading.reads, (id) => image().topics.byId(id)?.name ?? '');
       }

@@ -93,6 +93,18 @@ test('a consumer above its quota gets an empty response, and the records after i
   expect(recordTexts(third.responses[0]!.partitions[0]!.records)).toEqual([`1:${'b'.repeat(8000)}`]);
 });
 
+test('a consumer that marks its fetches as probes is throttled too', async () => {
+  const broker = await startWithQuota('consumer_byte_rate', 1000);
+  await broker.appendCommitted(buildBatch(['a'.repeat(8000)]));
+  const probe = { ...fetchRequest(), isProbe: true };
+  await broker.send(fetch, 12, probe);
+
+  const second = await broker.send(fetch, 12, probe);
+
+  expect(second.responses).toEqual([]);
+  expect(second.throttleTimeMs).toBeGreaterThan(5000);
+});
+
 test('a throttled consumer with a fetch session gets the records with its next incremental fetch', async () => {
   const broker = await startWithQuota('consumer_byte_rate', 1000);
   await broker.appendCommitted(buildBatch(['a'.repeat(8000)]), buildBatch(['b'.repeat(8000)]));

@@ -6,9 +6,9 @@ import type { Isolation } from '../list-offsets.ts';
 import { nameOf, type TopicPartition } from '../metadata.ts';
 import { type LogPosition, type ReadOutcome, readPartitions } from './partition-reader.ts';
 
-const singleSettings = { maxBytes: 64 * 1024 };
+const singleSettings = { maxBytes: 64 * 1024, isProbe: true };
 /** Size limits of a Fetch response for many partitions. Partitions whose first batch does not fit are fetched again one by one. */
-const sharedSettings = { maxBytes: 1024 * 1024, partitionBytes: 16 * 1024 };
+const sharedSettings = { maxBytes: 1024 * 1024, partitionBytes: 16 * 1024, isProbe: true };
 
 /** A range of offsets in which to search for the first record. */
 export interface OffsetRange extends TopicPartition {

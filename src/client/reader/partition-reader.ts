@@ -42,6 +42,8 @@ export interface ReadSettings {
   readonly channel?: string;
   /** How long a response may take after `maxWaitMs`. Default: 5 s. */
   readonly timeoutMs?: number;
+  /** Whether the read only measures lag, so that brokers do not count it as traffic of consumers. */
+  readonly isProbe?: boolean;
   /** Ends the wait for new records. */
   readonly signal?: AbortSignal;
 }
@@ -212,7 +214,8 @@ async function fetchFrom(
   const first = positions[0]!;
   const leadership = knownPartitionOf(cluster, first)!;
   const minBytes = maxWaitMs > 0 ? 1 : 0;
-  const request = { maxWaitMs, minBytes, maxBytes, isolationLevel: isolationLevelCode(isolation), topics, forgottenTopicsData: [] };
+  const isolationLevel = isolationLevelCode(isolation);
+  const request = { maxWaitMs, minBytes, maxBytes, isolationLevel, topics, forgottenTopicsData: [], isProbe: settings.isProbe === true };
   const response = cluster.send(leader, fetch, request, { channel, timeoutMs: maxWaitMs + timeoutMs });
   if (maxWaitMs > 0) {
     await waitUpTo(cluster.clock, maxWaitMs, response, signal);

@@ -60,6 +60,8 @@ export const brokerHeartbeatRequestExtensions = {
 export const fetchRequestExtensions = {
   /** Set by the uploader of the backup. It reads like a consumer, but does not count as one. */
   isUpload: bool({ versions: '12+', tag: 10_000, default: false, ignorable: true }),
+  /** The client reads only to measure lag. Any client can set this, so it must affect only statistics, never quotas or ACLs. */
+  isProbe: bool({ versions: '12+', tag: 10_001, default: false, ignorable: true }),
 };
 
 /** Fields of a partition in the Fetch request of a follower. */
