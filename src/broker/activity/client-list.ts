@@ -1,6 +1,6 @@
 import type { Clock } from '#platform';
 import { apiByKey } from '#protocol';
-import type { ClientList, ClientQuery, ListedClient } from '#protocol/extensions/broker-report.ts';
+import { type ClientList, type ClientQuery, type ListedClient, limitClients } from '#protocol/extensions/broker-report.ts';
 import { brokerIdOf, type ClientConnection } from '#transport';
 import type { ClientMetrics } from '../client-metrics/client-metrics.ts';
 import { type ClientDescription, type ClientProblems, describeClient } from '../requests/client-problems.ts';
@@ -23,7 +23,8 @@ export async function listClients(
   const failing = problems
     .failingClients()
     .filter(({ client: { clientId, software, user, address } }) => matches(clientId, software, user, address));
-  const clients = new Map(failing.slice(0, limit).map(({ client, ...rest }) => [client.address, listClient(client, rest)]));
+  const clients = new Map(limitClients(failing, limit).map(({ client, ...rest }) => [client.address, listClient(client, rest)]));
+  const closedCount = [...clients.values()].filter(({ closedAt }) => closedAt !== null).length;
   const isFailing = new Set(failing.map(({ client }) => client.address));
   let freeMetrics = includesMetrics ? maxListedMetrics : 0;
   const { scheduler } = clock;
@@ -36,7 +37,7 @@ export async function listClients(
     if (!matches(requests.clientId, clientSoftware?.name, principal.name, remote.host)) continue;
     total++;
     const address = `${remote.host}:${remote.port}`;
-    if (!clients.has(address) && (clients.size >= limit || isFailing.has(address))) continue;
+    if (!clients.has(address) && (clients.size - closedCount >= limit || isFailing.has(address))) continue;
     const client = clients.get(address) ?? listClient(describeClient(connection, clock), { closedAt: null, errors: [] });
     const metrics = clientMetrics.of(connection)?.metrics ?? [];
     const isListed = metrics.length > 0 && metrics.length <= freeMetrics;

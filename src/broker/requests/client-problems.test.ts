@@ -27,6 +27,18 @@ test('the errors of a client are still known after it has disconnected', async (
   expect(failing!.closedAt).not.toBeNull();
 });
 
+test.each([
+  { api: 'ConsumerGroupDescribe', error: 'GROUP_ID_NOT_FOUND', clients: 0 },
+  { api: 'ConsumerGroupDescribe', error: 'GROUP_AUTHORIZATION_FAILED', clients: 1 },
+  { api: 'ConsumerGroupHeartbeat', error: 'GROUP_ID_NOT_FOUND', clients: 1 },
+] as const)('after $error for $api, $clients clients are failing', async ({ api, error, clients }) => {
+  const { problems, connect } = await start();
+
+  problems.addErrors(connect('kafka-lite-cluster'), api, [{ error }], undefined);
+
+  expect(problems.failingClients()).toHaveLength(clients);
+});
+
 test('clients with many different errors and long names use little memory', async () => {
   const { problems, connect } = await start();
   const longText = 'x'.repeat(30_000);

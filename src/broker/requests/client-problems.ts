@@ -9,6 +9,11 @@ const maxErrorsPerClient = 20;
 const maxRefusals = 200;
 /** Maximum age of a reported problem. */
 const maxAgeMs = 15 * 60_000;
+/**
+ * APIs whose GROUP_ID_NOT_FOUND is no problem, because admin clients try them to find the type of a group. If the group does not exist,
+ * their last request, DescribeGroups, fails too.
+ */
+const apisOfOneGroupType: ReadonlySet<string> = new Set(['ConsumerGroupDescribe', 'ShareGroupDescribe', 'StreamsGroupDescribe']);
 
 /** A client connection, as `GET /v1/clients` shows it. All times are in milliseconds since 1970. */
 export interface ClientDescription extends ConnectedClient {
@@ -48,10 +53,11 @@ export class ClientProblems {
   /** Adds the errors in a response. */
   addErrors(connection: ClientConnection, api: string, errors: readonly ResponseError[], group: string | undefined): void {
     const key = connection.requests;
-    if (key === undefined || errors.length === 0) return;
+    const problems = apisOfOneGroupType.has(api) ? errors.filter(({ error }) => error !== 'GROUP_ID_NOT_FOUND') : errors;
+    if (key === undefined || problems.length === 0) return;
     const client = this.#clients.get(key) ?? this.#startClient(connection);
     this.#clients.set(key, client);
-    for (const { error, ...details } of errors) {
+    for (const { error, ...details } of problems) {
       const topic = details.topic && shortText(details.topic);
       const texts = { topic, group: group && shortText(group), message: details.message && shortText(withoutContent(details.message)) };
       this.#onProblem?.(`client ${key.clientId} got ${error} for ${api}${topic ? ` of ${topic}` : ''}`);

@@ -913,7 +913,7 @@ export interface RouteMethods {
   /**
    * List the connections of Kafka clients, with their recent errors.
    *
-   * Connections with recent errors come first, even if they are closed. The others follow, newest first. Connections between brokers are not listed. Not available in a gateway.
+   * Connections with recent errors come first, even if they are closed. The others follow, newest first. `limit` applies to open and closed connections separately. Connections between brokers are not listed. Not available in a gateway.
    */
   listClients(input?: {
     /** Part of the client id, software, user or address */

@@ -1,5 +1,5 @@
 import Type from 'typebox';
-import type { ActivityReports } from '#protocol/extensions/broker-report.ts';
+import { type ActivityReports, limitClients } from '#protocol/extensions/broker-report.ts';
 import type { BrokerInfo } from '../backend.ts';
 import { HttpProblem } from '../errors/problem.ts';
 import type { RouteContext } from '../route/context.ts';
@@ -131,7 +131,7 @@ export const activityRoutes: readonly Route[] = [
     tag: 'Cluster',
     summary: 'List the connections of Kafka clients, with their recent errors',
     description:
-      'Connections with recent errors come first, even if they are closed. The others follow, newest first. Connections between brokers are not listed. Not available in a gateway.',
+      'Connections with recent errors come first, even if they are closed. The others follow, newest first. `limit` applies to open and closed connections separately. Connections between brokers are not listed. Not available in a gateway.',
     query: Type.Object({
       search: Type.Optional(text('text', { description: 'Part of the client id, software, user or address' })),
       limit: Type.Optional(Type.Integer({ minimum: 1, maximum: 1000, default: defaultLimit })),
@@ -157,8 +157,9 @@ export const activityRoutes: readonly Route[] = [
       );
       const refused = results.flatMap(({ broker, result }) => result.refused.map((refusal) => ({ broker, ...refusal })));
       const newestErrorOf = ({ errors }: (typeof clients)[number]) => errors[0]?.lastAt ?? 0;
+      clients.sort((a, b) => newestErrorOf(b) - newestErrorOf(a) || b.connectedAt - a.connectedAt);
       return {
-        clients: clients.sort((a, b) => newestErrorOf(b) - newestErrorOf(a) || b.connectedAt - a.connectedAt).slice(0, limit),
+        clients: limitClients(clients, limit),
         total: results.reduce((sum, { result }) => sum + result.total, 0),
         refused: refused.sort((a, b) => b.timestamp - a.timestamp).slice(0, limit),
         unreachable,

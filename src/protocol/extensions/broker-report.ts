@@ -146,6 +146,12 @@ export interface ClientList {
   readonly refused: Refusal[];
 }
 
+/** Keeps the first `limit` open and the first `limit` closed connections, so that past errors never displace connected clients. */
+export function limitClients<Client extends { readonly closedAt: number | null }>(clients: readonly Client[], limit: number): Client[] {
+  let [open, closed] = [0, 0];
+  return clients.filter(({ closedAt }) => (closedAt === null ? ++open : ++closed) <= limit);
+}
+
 export interface ClientQuery {
   /** Part of the client id, software, user or address. */
   readonly search: string;
