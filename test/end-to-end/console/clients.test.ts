@@ -79,3 +79,17 @@ test.skipIf(!hasChromium || thirdParty.kcat === undefined)('a search shows only 
   expect(await problem(page, 'Topic missing').textContent()).toContain('reader librdkafka');
   expect(page.url()).toContain('?search=READER');
 });
+
+test.skipIf(!hasChromium)('many problems leave the connected clients on the first screen', async () => {
+  const admins = ['shop', 'billing', 'search', 'mail'].map((clientId) => createClient(clientId).admin());
+  for (const admin of admins) {
+    await admin.connect();
+    for (let topic = 0; topic < 8; topic++) await expect(admin.fetchTopicMetadata({ topics: [`lost-${topic}`] })).rejects.toThrow();
+  }
+
+  const page = await browser.open(cluster.url(1, '/console/clients'));
+
+  const { y, height } = (await page.getByRole('row').nth(2).boundingBox())!;
+  expect(y + height).toBeLessThan(page.viewportSize()!.height);
+  await Promise.all(admins.map((admin) => admin.disconnect()));
+});

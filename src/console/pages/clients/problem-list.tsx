@@ -4,7 +4,8 @@ import { formatCountOf, formatDuration, formatTime } from '../../format.ts';
 import { ClientName } from './client-name.tsx';
 import { hostOf, type Problem } from './problems.ts';
 
-const firstProblems = 5;
+/** Few enough that the connected clients stay on the first screen. */
+const firstProblems = 3;
 /** Number of clients that are listed in a problem. */
 const shownClients = 3;
 
@@ -56,10 +57,10 @@ function ProblemDetails({ title, text, lastAt, count, clients, address, error, m
         {clients.length > shownClients && <div>and {formatCountOf(clients.length - shownClients, 'more client')}</div>}
         {clients.length === 0 && address}
         {error !== undefined && (
-          <>
+          <div>
             <code>{error}</code>
             {message !== undefined && `: ${message}`}
-          </>
+          </div>
         )}
       </div>
     </>
