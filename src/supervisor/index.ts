@@ -1,5 +1,6 @@
 /** Runs brokers as child processes for `up`: restarts them after crashes, limits their heap, and injects faults. */
 export { containerMemoryNotes, containerMemoryPerBroker } from './container-memory.ts';
 export { heapLimitEnvironment, restartWithHeapLimit } from './heap-limit.ts';
+export { quietAuditOutput } from './quiet-audit.ts';
 export { type PlannedBroker, SupervisedBroker, superviseBrokers } from './supervised-broker.ts';
 export { SupervisorConnection } from './supervisor-connection.ts';

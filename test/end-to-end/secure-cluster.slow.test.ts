@@ -144,6 +144,23 @@ test('up --secure starts brokers that trust each other, and prints the path of t
   await run(machine, 'topic', 'create', 'orders', '--replication-factor=2', `--command-config=${clientSettings}`);
 });
 
+test('up --secure prints no audit lines before its banner, but prints those of users', { timeout: 120_000 }, async () => {
+  const machine = newMachine();
+  const [port] = (await freePorts(2)) as [number];
+
+  for (const topic of ['first-start', 'second-start']) {
+    const up = start(machine, ['up', '--count=2', `--port=${port}`, '--secure', '--json']);
+    await up.until('clientSettings');
+    expect(up.errors).not.toContain('"log":"audit"');
+
+    const { clientSettings } = JSON.parse(up.output) as { clientSettings: string };
+    await run(machine, 'topic', 'create', topic, `--command-config=${clientSettings}`);
+    up.signal('SIGTERM');
+    await up.ended;
+    expect(up.errors).toContain('User:admin requested CreateTopics');
+  }
+});
+
 test.each([
   { files: 'their own certificates', hosts: ['localhost', 'localhost'], directoryOf: (id: number) => `certificates/broker-${id}` },
   { files: 'only the CA and its key', hosts: [], directoryOf: () => 'certificates' },

@@ -29,7 +29,7 @@ import {
 import { KafkaError } from '#protocol';
 import { ClusterMismatchError } from '#raft';
 import { LogDirectoryError } from '#storage';
-import { containerMemoryPerBroker, SupervisorConnection } from '#supervisor';
+import { containerMemoryPerBroker, quietAuditOutput, SupervisorConnection } from '#supervisor';
 import { CliError } from '../cli-error.ts';
 import { withDiskAdvice } from '../disk-advice.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
@@ -173,17 +173,19 @@ async function stopBroker(broker: Broker, { id, directory }: BrokerSettings, sup
 }
 
 function createPlatform(
-  { directory, hosts, port, peers, advertisedHost, advertisedPort = port, advertisesLocalAddress }: BrokerSettings,
+  { directory, hosts, port, peers, advertisedHost, advertisedPort = port, advertisesLocalAddress, properties }: BrokerSettings,
   log: Logger,
   supervisor: SupervisorConnection | undefined,
 ): Platform {
   const platform = nodePlatform({ log });
   const network = supervisor?.network;
   const memoryBytes = supervisor && containerMemoryPerBroker(peers.length + 1);
+  // Omit nothing if there is a file, because the output then gets only the lines that the file lacks.
+  const isQuiet = supervisor !== undefined && !properties.get('audit.log.file');
   return {
     ...platform,
     ...(memoryBytes !== undefined && { memoryBytes }),
-    auditOutput: stderrAuditOutput(),
+    auditOutput: isQuiet ? quietAuditOutput(stderrAuditOutput(), log) : stderrAuditOutput(),
     ...(directory === undefined && { disk: memoryDisk(), settingsDisk: platform.disk }),
     ...(!advertisesLocalAddress &&
       port !== 0 && {
