@@ -72,7 +72,13 @@ test.skipIf(!hasChromium)('a group shows its members, where it reads, and its la
   await expectNoProblems(page);
   await page.getByRole('link', { name: 'Members (1)' }).click();
   const member = page.getByRole('region', { name: 'Members' }).getByRole('row').nth(1);
-  expect((await member.innerText()).split(/\s*\t\s*/)).toEqual([clientId, '127.0.0.1', 'orders: 0-1', expect.stringContaining(clientId)]);
+  expect((await member.innerText()).split(/\s*\t\s*/)).toEqual([
+    clientId,
+    '127.0.0.1',
+    'orders',
+    'orders: 0-1',
+    expect.stringContaining(clientId),
+  ]);
   await expectNoProblems(page);
   await page.getByRole('link', { name: 'Offsets' }).click();
   await partition.getByRole('link', { name: 'Next record' }).click();
@@ -98,7 +104,8 @@ test.skipIf(!hasChromium)('a group that has never committed has an unknown lag, 
   try {
     const page = await browser.open(cluster.url(1, '/console/overview'));
 
-    await page.getByRole('row', { name: /^newcomer Never committed unknown/ }).waitFor({ timeout: 75_000 });
+    // For 70 s after its first sample, this consumer looks like one that commits once per minute.
+    await page.getByRole('row', { name: /^newcomer Never committed unknown/ }).waitFor({ timeout: 115_000 });
     await page.getByRole('link', { name: 'newcomer' }).click();
     await page.getByRole('row', { name: /^orders unknown/ }).waitFor();
     await page.close();

@@ -17,8 +17,7 @@ export function MembersView({ members }: { members: readonly Member[] }): JSX.El
         { title: 'Host', render: ({ host }) => host },
         {
           title: 'Subscription',
-          class: 'long',
-          render: ({ subscription }) => subscription?.join(', ') ?? <span class="muted">Unknown</span>,
+          render: ({ subscription }) => subscription?.map((topic) => <div key={topic}>{topic}</div>) ?? <span class="muted">Unknown</span>,
         },
         { title: 'Assignment', class: 'wide', render: (member) => <Assignment member={member} /> },
         { title: 'Member id', class: 'long', render: ({ member, instance }) => <MemberId member={member} instance={instance} /> },
