@@ -91,6 +91,12 @@ test.each<[string, number, Row | ((index: number) => Row | Row[]), string[]]>([
   ['two clients with one id that disagree', 8, { fetches: [away, atEnd] }, ['no-progress']],
   ['an earlier owner whose connection is open', 8, { fetches: [{ ...away, offset: 1n, limit: 3n }, atEnd] }, ['no-commits']],
   ['a hung consumer that was removed', 8, (index) => ({ owner: index < 3 ? 'first' : null, fetches: [away] }), ['slow-or-hung']],
+  [
+    'a hung consumer that fetched until it was removed',
+    8,
+    (index) => ({ owner: index < 4 ? 'first' : null, fetches: [{ ageMs: Math.max(0, index - 3.5) * 10_000 }] }),
+    ['slow-or-hung'],
+  ],
   ['a consumer that was stopped', 8, (index) => (index < 3 ? { fetches: [away] } : { owner: null }), ['no-members']],
   [
     'a stopped consumer whose client id reads on in another group',

@@ -158,7 +158,9 @@ function ownerOf(
   if (owner !== undefined) return { ...owner, isPresent: true };
   if (!previous?.owner) return null;
   const holdsRecords = !!fetch && fetch.ageMs >= awayAfterMs && (fetch.hadRecords || fetch.offset > offset);
-  return { ...previous.owner, isPresent: previous.owner.isPresent && holdsRecords && !isUnassigned };
+  // librdkafka fetches until it is removed, so only a later sample shows that it has stopped.
+  const hasStoppedAtRemoval = (fetch?.ageMs ?? 0) >= previous.waitingMs - previous.ownedMs;
+  return { ...previous.owner, isPresent: (previous.owner.isPresent || hasStoppedAtRemoval) && holdsRecords && !isUnassigned };
 }
 
 function waitOf(

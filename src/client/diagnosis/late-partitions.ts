@@ -5,7 +5,7 @@ import { nameOf, type TopicPartition } from '../metadata.ts';
 import type { GroupFacts, GroupPosition } from './facts.ts';
 
 /** A group is behind when a record has waited this long for its commit. Consumers that commit rarely get {@link slowestUsualCommitMs}. */
-const behindAfterMs = 30_000;
+export const behindAfterMs = 30_000;
 
 /** A partition in which a record has waited for too long. */
 export interface LatePartition extends TopicPartition {
@@ -23,7 +23,10 @@ export function findLatePartitions({ offsets, history, members }: GroupFacts): L
   const afterCommit = offsets.filter(hasWaitingRecords).map((position) => {
     const { topic, partition, currentOffset, lag, lagMs } = position;
     const facts = known.get(nameOf(position));
-    const waitedMs = facts === undefined ? (lagMs ?? 0) : waitOf(firstUnreadOf(position, facts), lagMs, facts, sampleAgeMs);
+    // Members get one interval to show that they keep up with records whose timestamps are old.
+    const isNew = members !== 0 && history !== undefined && (facts?.inputs.length ?? 0) === 0;
+    const ageMs = isNew ? null : lagMs;
+    const waitedMs = facts === undefined ? (ageMs ?? 0) : waitOf(firstUnreadOf(position, facts), ageMs, facts, sampleAgeMs);
     return { topic, partition, offset: currentOffset!, unread: lag!, waitedMs, facts };
   });
   const withoutCommit = partitions.flatMap((facts) => {

@@ -21,8 +21,15 @@ interface Situation extends Partial<Omit<GroupFacts, 'history'>> {
   readonly history?: Partial<GroupHistory>;
 }
 
-function causesOf({ position, history, ...facts }: Situation): string[] {
-  const quiet = { groupId: 'billing', samples: [], readsWithoutMembers: false, rebalanceAgesMs: [], partitions: [], throttles: [] };
+function judge({ position, history, ...facts }: Situation) {
+  const quiet = {
+    groupId: 'billing',
+    samples: [],
+    readsWithoutMembers: false,
+    rebalanceAgesMs: [],
+    partitions: [{ ...reading(-1)[0]!, ends: [], commits: [] }],
+    throttles: [],
+  };
   return judgeGroup({
     ...{ groupId: 'billing', type: 'classic', state: 'Stable', coordinator: 1, members: 1, now: 0 },
     offsets: [{ ...behind, ...position }],
@@ -32,7 +39,7 @@ function causesOf({ position, history, ...facts }: Situation): string[] {
     transactionOf: () => undefined,
     hasTransactions: () => false,
     ...facts,
-  }).causes.map(({ cause, level }) => (level === 'note' ? `(${cause})` : cause));
+  });
 }
 
 const reading = (waitingMs: number) => [
@@ -60,6 +67,7 @@ test.each<[string, Situation, string[]]>([
   ['a rebalance that waits', { state: 'PreparingRebalance', history: awaiting(20_000) }, ['blocked-rebalance']],
   ['a rebalance that has just begun', { state: 'PreparingRebalance', history: awaiting(3_000) }, ['unknown']],
   ['a rebalance that has ended since the sample', { history: awaiting(20_000) }, ['unknown']],
+  ['old timestamps in a partition that has no sample yet', { history: { partitions: [] } }, []],
   ['an old transaction', { position: { waitsForTransaction: true } }, ['open-transaction']],
   [
     'a transaction before the first commit',
@@ -80,5 +88,19 @@ test.each<[string, Situation, string[]]>([
   ['an offset before the start of the log', { position: { logStartOffset: 150n, lagMs: 1 } }, ['retention']],
   ['an offset at a deleted transaction marker', { position: { logStartOffset: 101n, lagMs: 1 } }, []],
 ])('the causes are correct for %s', (_, situation, expected) => {
-  expect(causesOf(situation)).toEqual(expected);
+  expect(judge(situation).causes.map(({ cause, level }) => (level === 'note' ? `(${cause})` : cause))).toEqual(expected);
+});
+
+test('a group without commits is behind when its rebalance has waited for 30 s', () => {
+  const verdicts = [20_000, 30_000].map((ms) => judge({ state: 'PreparingRebalance', offsets: [], history: awaiting(ms) }));
+
+  expect(verdicts.map(({ isBehind }) => isBehind)).toEqual([false, true]);
+});
+
+test('an old timestamp alone is no reason to delete a group', () => {
+  const adviceAfter = (ms: number) =>
+    judge({ members: 0, position: { lagMs: 86_400_000 }, history: { partitions: reading(ms) } }).causes[0]!.nextStep;
+
+  expect(adviceAfter(0)).not.toContain('delete');
+  expect(adviceAfter(600_000)).toContain('delete');
 });

@@ -12,7 +12,7 @@ import {
   type PartitionState,
 } from './classify-partitions.ts';
 import { causeNames, type GroupFacts, type GroupPosition, isBlocked, isOvertaken, type LagCause, type Verdict } from './facts.ts';
-import { findLatePartitions, type LatePartition } from './late-partitions.ts';
+import { behindAfterMs, findLatePartitions, type LatePartition } from './late-partitions.ts';
 
 /** A group is about to lose records when it has used this share of the retention. */
 const retentionShare = 0.8;
@@ -81,7 +81,9 @@ export function judgeGroup(facts: GroupFacts): Verdict {
   const hasUnreachableRecords = causes.some(
     ({ cause, level }) => level === 'problem' && (cause === 'offline-partition' || cause === 'retention'),
   );
-  return { isBehind: late.length > 0 || hasUnreachableRecords, causes };
+  // Without commits and assignments, the partitions of a group are unknown, but none of them is read.
+  const cannotStart = facts.offsets.length === 0 && awaitedMembersOf(facts, behindAfterMs).length > 0;
+  return { isBehind: late.length > 0 || hasUnreachableRecords || cannotStart, causes };
 }
 
 function findCauses(facts: GroupFacts, allLate: readonly LatePartition[]): LagCause[] {
@@ -215,13 +217,18 @@ function findOpenTransaction(facts: GroupFacts): Finding | undefined {
   };
 }
 
-function findBlockedRebalance({ state, members, history }: Situation): Finding | undefined {
-  const [first, ...others] = history?.awaitedMembers.filter(({ waitedMs }) => waitedMs >= normalLagMs) ?? [];
-  if (first === undefined || state === 'Stable' || members === 0) return undefined;
+/** The rebalance may have ended since the last sample. */
+function awaitedMembersOf({ state, members, history }: GroupFacts, minWaitedMs: number) {
+  return state === 'Stable' || members === 0 ? [] : (history?.awaitedMembers.filter(({ waitedMs }) => waitedMs >= minWaitedMs) ?? []);
+}
+
+function findBlockedRebalance(group: Situation): Finding | undefined {
+  const [first, ...others] = awaitedMembersOf(group, normalLagMs);
+  if (first === undefined) return undefined;
   const also = others.length === 0 ? '' : ` It also waits for ${others.map((owner) => clientOf({ owner })).join(', ')}.`;
   return {
     title: 'A rebalance waits for a member',
-    evidence: `The rebalance has waited ${duration(first.waitedMs + history!.sampleAgeMs)} for ${clientOf({ owner: first })} (member ${first.memberId}).${also} The rebalance timeout is ${duration(first.timeoutMs)}.`,
+    evidence: `The rebalance has waited ${duration(first.waitedMs + group.history!.sampleAgeMs)} for ${clientOf({ owner: first })} (member ${first.memberId}).${also} The rebalance timeout is ${duration(first.timeoutMs)}.`,
     nextStep:
       'Look at the log of that consumer, and restart it if it hangs. If its process has ended, the rebalance continues after its session timeout.',
   };
@@ -242,7 +249,9 @@ function findUnassignedPartitions(group: Situation): Finding | undefined {
     nextStep:
       group.history!.subscriptions.length > 0
         ? 'Subscribe all members to the same topics, or give each service its own group id. A new group starts at auto.offset.reset.'
-        : 'If the partitions are new, wait for metadata.max.age.ms (5 min), or restart a consumer. Otherwise, check the assignor, and whether the consumers may describe the topic.',
+        : first.owner !== null
+          ? `Check whether the last owner, ${clientOf(first)}, hangs. A cooperative rebalance waits until it gives up the partition.`
+          : 'If the partitions are new, wait for metadata.max.age.ms (5 min), or restart a consumer. Otherwise, check the assignor, and whether the consumers may describe the topic.',
     topic: first.topic,
     partition: first.partition,
   };
@@ -300,7 +309,8 @@ function findNoMembers({ type, members, history, waiting, states, factsOf }: Sit
     type === 'share'
       ? 'Start its workers. Workers that use HTTP are not members, so check whether the lag shrinks.'
       : 'Start its consumers.';
-  const unused = history === undefined || (oldest.lagMs ?? 0) < minUnusedMs ? '' : ' If nobody needs the group any more, delete it.';
+  const isAtRest = (factsOf(oldest)?.waitingMs ?? 0) >= slowestUsualCommitMs;
+  const unused = !isAtRest || (oldest.lagMs ?? 0) < minUnusedMs ? '' : ' If nobody needs the group any more, delete it.';
   return {
     title: 'No members',
     evidence: `No consumer is in the group, and it has not read ${count(sumOfLags(waiting), 'record')}.${age}`,

@@ -16,9 +16,9 @@ export async function groupFindings(slowCluster: Cluster, nextStepOf: (groupId: 
     const groups = await listReachableGroups(cluster);
     const diagnosed = await diagnoseListedGroups(cluster, groups, await countGroupMembers(cluster, groups));
     const behind = [...diagnosed].filter(([, { isBehind }]) => isBehind).sort(([, a], [, b]) => Number((b.lag ?? 0n) - (a.lag ?? 0n)));
-    // After the group with the most lag, those without members come last, because they are often just unused.
-    const isUnused = ([, { causes }]: (typeof behind)[number]) => Number(causes[0]!.cause === 'no-members');
-    const listed = [...behind.slice(0, 1), ...behind.slice(1).sort((a, b) => isUnused(a) - isUnused(b))].slice(0, maxListedGroups);
+    // After the group with the most lag, notes come last. So do groups without members, which are often just unused.
+    const isMinor = ([, { causes }]: (typeof behind)[number]) => Number(causes[0]!.cause === 'no-members' || causes[0]!.level === 'note');
+    const listed = [...behind.slice(0, 1), ...behind.slice(1).sort((a, b) => isMinor(a) - isMinor(b))].slice(0, maxListedGroups);
     const findings = listed.flatMap(([groupId, { causes }]) =>
       causes.map(
         (cause): Finding => ({
