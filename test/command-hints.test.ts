@@ -6,7 +6,7 @@ import { commandParseError } from './support/shown-commands.ts';
 test.each([
   ['topic consume payments --offset start', 'kafka-lite-cluster consume payments'],
   ['topic produce payments', 'kafka-lite-cluster produce payments'],
-  ['topic trim-prefix payments --offset end', 'kafka-lite-cluster topic empty payments'],
+  ['topic trim-prefix payments --offset end', 'kafka-lite-cluster topic empty --help'],
   ['topic add-partitions payments --num 3', 'topic alter payments --partitions=TOTAL\nThe number is the new total.'],
   ['topic alter-config payments --set retention.ms=1', 'config set topic payments retention.ms=1'],
   ['topic create payments -c cleanup.policy=compact', '--config SETTING=VALUE'],
@@ -54,6 +54,10 @@ test.each([
   ['configs --topic t --add-config cleanup.policy=[compact,delete],a=1', 'config set topic t cleanup.policy=compact,delete a=1'],
   ['groups --reset-offsets --group g --topic t --to-latest -b a:1', 'group reset g --topic=t --to-latest --bootstrap-server=a:1'],
   ['start -b a:1', 'up'],
+  ['topics --delete --topic t --dry-run', 'topic delete --help'],
+  ['topic truncate t -p 0', 'topic empty --help'],
+  ['acls --remove --topic t --allow-host 1.2.3.4', 'acl remove --help'],
+  ['topic ls -b admin:secret@a:1', 'topic list --bootstrap-server=USER:PASSWORD@a:1'],
 ])('the hint for "%s" repeats the values and the connection, but no secret', async (typed, command) => {
   const { errors } = await runInProcess(typed.split(' '));
 

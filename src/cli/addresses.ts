@@ -1,4 +1,5 @@
 import { type Address, maxPort } from '#platform';
+import { hideSecret } from '#platform/command-line.ts';
 import { UsageError } from './cli-error.ts';
 
 /** Loopback host names and addresses. They are interchangeable: `localhost:8080` and `127.0.0.1:8080` are the same broker. */
@@ -7,7 +8,8 @@ const loopbackNames: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', ':
 /** Parses host:port. An IPv6 host needs brackets. @throws UsageError naming the flag */
 export function parseAddress(flag: string, text: string): Address {
   const match = /^(?:\[([0-9a-fA-F:.%]+)\]|([^\s:/[\]]+)):([0-9]+)$/.exec(text);
-  if (match === null) throw new UsageError(flag, text, 'not an address', 'Use host:port, for example localhost:8080 or [::1]:8080');
+  if (match === null)
+    throw new UsageError(flag, hideSecret(text), 'not an address', 'Use host:port, for example localhost:8080 or [::1]:8080');
   return { host: (match[1] ?? match[2])!, port: parsePort(flag, match[3]!, 1, text) };
 }
 

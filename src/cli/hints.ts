@@ -22,10 +22,10 @@ const loginAdvice = 'Put TLS and login settings into a file of Kafka client prop
  */
 export const hints: Readonly<Record<string, Advice>> = {
   // rpk's commands
-  'topic consume|read': (name) => use(commandLine`consume ${name}`),
+  'topic consume|read': (name) => `${use(commandLine`consume ${name}`)}\nIts flags include --group, --count and --offset.`,
   'topic produce|write': (name) => use(commandLine`produce ${name}`),
-  'topic trim-prefix|trim --offset=end|-o=end': (name) => use(commandLine`topic empty ${name}`),
-  'topic trim-prefix|trim': (name) => `To delete older records, use the console or DELETE /v1/topics/${name}/records.`,
+  'topic trim-prefix|trim': (name) =>
+    `To delete older records, use the console. To delete all records, use: ${commandLine`topic empty ${name}`}`,
   'topic truncate|purge|clear': (name) => `To delete all records, use: ${commandLine`topic empty ${name}`}`,
   'topic add-partitions': (name) => `${use(commandLine`topic alter ${name} --partitions=TOTAL`)}\nThe number is the new total.`,
   'topic alter-config|config --delete|-d': (name, valuesOf) =>
@@ -56,6 +56,7 @@ export const hints: Readonly<Record<string, Advice>> = {
   'registry|sr compatibility-level|mode': use(commandLine`schema config`),
   'registry|sr|schema-registry|schemas': use(commandLine`schema list`),
   'schema create': (name, valuesOf) => use(commandLine`schema register ${name} ${valuesOf('FILE', '--schema')}`),
+  'security|acl user create': (name) => use(commandLine`user add ${name}`),
   'security|acl user': use(commandLine`user list`),
   security: use(commandLine`acl list`),
   'acl create': use(commandLine`acl add --user=USER --allow=OPERATIONS --topic=TOPIC`),

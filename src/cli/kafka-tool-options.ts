@@ -1,7 +1,7 @@
-import { commandLine, hideSecret } from '#platform/command-line.ts';
+import { commandLine, hideSecret, quoteForShell } from '#platform/command-line.ts';
 import { findHints } from './hints.ts';
 import { findOwnCommand } from './kafka-tools/own-commands.ts';
-import { optionValues } from './own-command.ts';
+import { guardTranslation, optionValues } from './own-command.ts';
 
 /**
  * Options of Kafka's tools and kcat with their equivalents in this program, by command. An empty string means that the option can be
@@ -72,7 +72,7 @@ export function suggestCorrection(error: string, args: readonly string[], comman
   const { command, flag } = findHints([ownCommandName(args[0] ?? ''), ...args.slice(1)]);
   const advised =
     command ?? suggestUserFlag(args) ?? suggestEquivalentCommand(args) ?? suggestFlagOrder(args, commands) ?? suggestPipe(error, args);
-  const lines = [advised, flag].filter((line) => line !== undefined);
+  const lines = [advised && guardTranslation(advised, args), flag].filter((line) => line !== undefined);
   // The parser guesses from the spelling, so its guess would contradict a hint.
   return lines.length === 0 ? error : `${[error.replace(/\n\(Did you mean .*\)/, '').trimEnd(), ...lines].join('\n')}\n`;
 }
@@ -85,7 +85,7 @@ function ownCommandName(typed: string): string {
 
 /** Corrects `topic list` with flags before the command. Prints no values, because they can be secret. */
 function suggestFlagOrder(args: readonly string[], commands: readonly string[]): string | undefined {
-  const at = args.findIndex((arg) => commands.includes(arg));
+  const at = args.findIndex((arg) => commands.includes(ownCommandName(arg)));
   if (at < 1 || !args[0]!.startsWith('-')) return undefined;
   const words = leadingArguments(args.slice(at));
   return `Write ${splitOption(args[0]!)[0]} and other flags after the command: ${commandLine`${words}`}`;
@@ -100,7 +100,7 @@ function suggestPipe(error: string, [command, topic = '']: readonly string[]): s
 /** Corrects `acl add alice`. */
 function suggestUserFlag([command, action = '', name = '-']: readonly string[]): string | undefined {
   if (command !== 'acl' || !['add', 'list', 'remove'].includes(action) || name.startsWith('-')) return undefined;
-  return `Name the user with --user, as in: ${commandLine`acl ${action} --user=${name}`}`;
+  return `Write the user as --user=${quoteForShell(name)}`;
 }
 
 function suggestEquivalentCommand(args: readonly string[]): string | undefined {
@@ -159,6 +159,8 @@ function suggestConfigCommand(args: readonly string[]): string | undefined {
   const type =
     optionValue(args, '--entity-type') ?? ['--topic', '--broker', '--group'].find((each) => optionValue(args, each))?.slice(2) ?? 'KIND';
   const ownName = type.replace(/s$/, '');
+  if (type !== 'KIND' && !configKinds.has(type))
+    return `For passwords, see "${commandLine`user --help`}". For quotas, see "${commandLine`quota --help`}".`;
   const name =
     optionValue(args, '--entity-name') ?? optionValue(args, `--${ownName}`) ?? (args.includes('--entity-default') ? 'default' : 'NAME');
   // Brackets enclose a list, as in cleanup.policy=[compact,delete].

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { hideSecret, quoteForShell } from '#platform/command-line.ts';
+import { commandLine, hideSecret, quoteForShell } from '#platform/command-line.ts';
 
 /** The command that the user types to start this program, for messages: with npx, from the folder of a clone, or installed. */
 export function typedCommand(
@@ -54,6 +54,34 @@ export function nameTypedCommand(message: string, typed: string = typedCommand()
     const before = beforeSeparator(words);
     const own = before.filter((word) => word !== unknownAddress);
     return [typed, ...own, ...connectionFlagsFor(own), ...words.slice(before.length)].join(' ');
+  });
+}
+
+/** Flags of other tools that only choose an action or a connection, or skip a question. */
+const neutralFlags = [
+  '--add',
+  '--delete',
+  '--delete-offsets',
+  '--remove',
+  '--no-confirm',
+  '--yes',
+  '--zookeeper',
+  '-X',
+  ...Object.entries(connectionSpellings).flat(2),
+];
+
+/**
+ * Replaces a suggested command that deletes or grants something with its help, if it lacks one of the user's flags. Such a flag may be
+ * `--dry-run`, or may select one partition.
+ */
+export function guardTranslation(message: string, args: readonly string[]): string {
+  return message.replace(suggestedCommand, (command, rest: string) => {
+    const words = /^ (\w+ (?:delete|delete-offsets|empty|remove)|acl add)(?= |$)/.exec(rest)?.[1];
+    const kept = new Set(rest.split(/[ =]/));
+    const flags = beforeSeparator(args).flatMap((arg) => /^(?:--[^=]+|-\w)/.exec(arg) ?? []);
+    const isKept = (flag: string) =>
+      neutralFlags.includes(flag) || optionValues(args, flag).some((value) => kept.has(quoteForShell(value)));
+    return words === undefined || flags.every(isKept) ? command : commandLine`${words.split(' ')} --help`;
   });
 }
 

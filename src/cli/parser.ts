@@ -32,7 +32,7 @@ export class Command extends BaseCommand {
   /** Suggests `--port` for `--prot=8080`. Commander would compare the option names with the text including `=8080`. */
   unknownOption(flag: string): void {
     const { unknownOption } = BaseCommand.prototype as unknown as WithUnknownOption;
-    unknownOption.call(this, flag.startsWith('--') ? flag.split('=', 1)[0]! : flag);
+    unknownOption.call(this, flag.split('=', 1)[0]!);
   }
 }
 

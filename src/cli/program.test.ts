@@ -82,7 +82,7 @@ test.each([
   { args: ['topic', 'create', '-b', 'localhost:1', '-orders'], error: 'to use it as a name, write: -- -orders)' },
   { args: ['-b', 'localhost:1', 'topic', 'list'], error: 'kafka-lite-cluster topic list --bootstrap-server=localhost:1' },
   { args: ['--secure', 'broker', '--id=1'], error: 'Write --secure and other flags after the command: kafka-lite-cluster broker' },
-  { args: ['acl', 'add', 'alice', '--producer'], error: 'kafka-lite-cluster acl add --user=alice' },
+  { args: ['acl', 'add', 'alice', '--producer'], error: 'Write the user as --user=alice' },
   { args: ['user', 'add', 'bob', '--password=x'], error: 'Use --password-file=FILE' },
   { args: ['user', 'passwd', 'bob'], error: 'kafka-lite-cluster user add bob' },
   { args: ['user', 'delete', 'bob'], error: 'kafka-lite-cluster user remove bob' },

@@ -40,5 +40,6 @@ function quoteValue(value: string): string {
 export function hideSecret(arg: string): string {
   return arg
     .replace(/((?:password|secret|jaas\.config|\.key|token|SCRAM-SHA-\d+)=).*/is, '$1SECRET')
-    .replace(/:\/\/.*@/s, '://USER:PASSWORD@');
+    .replace(/:\/\/.*@/s, '://USER:PASSWORD@')
+    .replace(/^[^=:/]+:(?!\/\/).*@/s, 'USER:PASSWORD@');
 }

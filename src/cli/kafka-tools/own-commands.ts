@@ -1,4 +1,5 @@
 import { hideSecret, quoteForShell } from '#platform/command-line.ts';
+import { guardTranslation } from '../own-command.ts';
 
 /**
  * Our commands for everything that Kafka's tools can do, by tool. A key is an option or an action of the tool, and the first match wins. The
@@ -86,5 +87,5 @@ export function findOwnCommand(tool: string, args: readonly string[]): string {
     const value = valueAt(index);
     return [value === undefined ? word : `${word}=${quoteForShell(hideSecret(value))}`];
   });
-  return ['kafka-lite-cluster', command, ...options].join(' ');
+  return guardTranslation(['kafka-lite-cluster', command, ...options].join(' '), args);
 }
