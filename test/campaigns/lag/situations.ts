@@ -79,7 +79,7 @@ export const situations: readonly Situation[] = [
   { name: 'hung', description: 'Hangs after some commits', ...hung,
     input: [5], fault: ['hang', 30] },
   { name: 'hung-at-once', description: 'Hangs at its first record', causes: ['never-committed'], librdkafka: ['no-commits'],
-    input: [5], isNew: true, fault: ['hang', 0] },
+    backlog: 1, input: [5], isNew: true, fault: ['hang', 0] },
   { name: 'hung-shared', description: 'Hangs; another group reads the topic', causes: ['slow-or-hung', 'no-progress'], librdkafka: ['no-commits'],
     input: [5], fault: ['hang', 30], script: 'healthyNeighbor', atFirst: ['no-members'] },
   { name: 'stopped-commits', description: 'Reads, but no longer commits', causes: ['no-commits'],
@@ -88,7 +88,7 @@ export const situations: readonly Situation[] = [
     input: [5], isNew: true, settings: noCommits },
   // Java and librdkafka would commit the record when they close.
   { name: 'crash', description: 'Fails at one record, and restarts', causes: ['stuck'], atFirst: ['no-members', 'rebalancing'],
-    backlog: 20, fault: ['crash', 0], settings: noCommits },
+    backlog: 20, fault: ['crash', 0], settings: noCommits, alsoTrue: ['blocked-rebalance'] },
   { name: 'exit', description: 'The same, without leaving the group', causes: ['stuck'], atFirst: ['no-progress', 'rebalancing'], isLong: true,
     backlog: 20, fault: ['exit', 0], alsoTrue: ['blocked-rebalance'] },
   { name: 'flapping', description: 'A member keeps joining and leaving', causes: ['rebalancing'],
