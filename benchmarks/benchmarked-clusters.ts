@@ -1,13 +1,21 @@
 import { type Address, NodeClock, NodeNetwork, silentLogger } from '#platform';
+import { TestAuthority } from '#platform/testing.ts';
 import { buildRecordBatch } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
 import { produce } from '#protocol/apis/produce.ts';
-import { BrokerClient } from '#transport';
+import { BrokerClient, type ClientSecurity } from '#transport';
 import { thirdParty } from '../test/compatibility/clients/installed.ts';
 import { BrokerProcesses } from '../test/support/broker-processes.ts';
 import { KafkaProcesses } from '../test/support/kafka-processes.ts';
+import { freePorts } from '../test/support/ports.ts';
 import { freshBundle } from './program.ts';
+
+/** A second listener of a single broker. */
+export interface TlsListener {
+  readonly port: number;
+  readonly ca: string;
+}
 
 /** A running cluster to measure. */
 export interface BenchmarkedCluster {
@@ -15,16 +23,17 @@ export interface BenchmarkedCluster {
   readonly bootstrap: string;
   readonly pids: readonly number[];
   readonly startMs: number;
+  readonly tls?: TlsListener;
   /** Controls individual brokers, to restart or kill them. */
   readonly processes: Pick<BrokerProcesses | KafkaProcesses, 'bootstrap' | 'directory' | 'ids' | 'isRunning' | 'kill' | 'startBroker'>;
   stop(): Promise<void>;
 }
 
 /** Starts brokers of this project as processes, from a fresh bundle. */
-export async function startLiteCluster(brokers: number): Promise<BenchmarkedCluster> {
+export async function startLiteCluster(brokers: number, args: readonly string[] = []): Promise<BenchmarkedCluster> {
   const program = freshBundle();
   const started = performance.now();
-  const cluster = await BrokerProcesses.prepare(brokers, { program });
+  const cluster = await BrokerProcesses.prepare(brokers, { program, args });
   for (const id of cluster.ids) cluster.startBroker(id);
   return describeCluster('kafka-lite-cluster', cluster, started);
 }
@@ -33,6 +42,45 @@ export async function startLiteCluster(brokers: number): Promise<BenchmarkedClus
 export async function startApacheKafka(brokers: number): Promise<BenchmarkedCluster> {
   const started = performance.now();
   return describeCluster('Apache Kafka', await KafkaProcesses.start(brokers), started);
+}
+
+/** Starts one broker of this project with a second listener for TLS. */
+export async function startLiteBrokerWithTls(): Promise<BenchmarkedCluster> {
+  const { ca, cert, key } = await createTlsSettings();
+  const port = (await freePorts(1))[0]!;
+  // --port replaces the port of the first listener.
+  const settings = [
+    `listeners=PLAINTEXT://localhost:9092,SSL://localhost:${port}`,
+    `ssl.keystore.certificate.chain=${cert}`,
+    `ssl.keystore.key=${key}`,
+  ];
+  const args = settings.map((setting) => `--config=${setting}`);
+  return Object.assign(await startLiteCluster(1, args), { tls: { port, ca } });
+}
+
+/** Starts one broker of Apache Kafka. Its listener for other brokers is otherwise unused, and serves TLS. */
+export async function startApacheKafkaWithTls(): Promise<BenchmarkedCluster> {
+  const { ca, properties } = await createTlsSettings();
+  const started = performance.now();
+  const protocols = { 'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,BROKERS:SSL,PLAINTEXT:PLAINTEXT' };
+  const kafka = await KafkaProcesses.start(1, { properties: { ...properties, ...protocols } });
+  return Object.assign(await describeCluster('Apache Kafka', kafka, started), { tls: { port: kafka.portsOf(1).brokers, ca } });
+}
+
+/** Creates a certificate for CN=broker. `properties` has the lines for Apache Kafka, whose brokers then trust each other. */
+export async function createTlsSettings() {
+  const authority = await TestAuthority.create();
+  const { cert, key } = await authority.issue('CN=broker');
+  const properties = {
+    'ssl.keystore.type': 'PEM',
+    'ssl.keystore.certificate.chain': cert.replaceAll('\n', '\\n'),
+    'ssl.keystore.key': key.replaceAll('\n', '\\n'),
+    'ssl.truststore.type': 'PEM',
+    'ssl.truststore.certificates': authority.cert.replaceAll('\n', '\\n'),
+    // The certificate lacks the host names that the brokers use for each other.
+    'ssl.endpoint.identification.algorithm': '',
+  };
+  return { ca: authority.cert, cert, key, properties };
 }
 
 /** Waits for the first record. Stops the brokers if that fails, because the caller gets no object with which it could stop them. */
@@ -117,8 +165,8 @@ async function produceOnce(client: BrokerClient, to: Address): Promise<boolean> 
 }
 
 /** Creates a client that works with brokers of this project and of Apache Kafka. */
-export function newClient(): BrokerClient {
-  return new BrokerClient({ network: new NodeNetwork(), clock: new NodeClock(), log: silentLogger, clientId: 'benchmark' });
+export function newClient(security: ClientSecurity = {}): BrokerClient {
+  return new BrokerClient({ network: new NodeNetwork(), clock: new NodeClock(), log: silentLogger, clientId: 'benchmark', ...security });
 }
 
 /** Builds the command line of one of Kafka's tools. */

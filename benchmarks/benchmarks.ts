@@ -3,6 +3,7 @@ import type { NamedPrograms } from '../test/support/named-programs.ts';
 /** The benchmarks, by their name in `npm run benchmark NAME`. */
 export const benchmarks: NamedPrograms = {
   load: { summary: 'rate and CPU time of one load of prepared requests', command: ['benchmarks/load/main.ts'] },
+  'end-to-end': { summary: 'latency to a consumer, and transactions, on three secure brokers', command: ['benchmarks/end-to-end/main.ts'] },
   report: { summary: 'the comparison with Apache Kafka; writes performance.md', command: ['benchmarks/report/main.ts'] },
   'cpu-ratio': { summary: 'CPU time per request, relative to a bare server', command: ['benchmarks/check-cpu-ratio.ts'] },
   functions: { summary: 'the functions that run for a small Produce request', command: ['benchmarks/count-functions.ts'] },

@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
 import { type MetadataResponse, metadata } from '#protocol/apis/metadata.ts';
-import type { BrokerClient } from '#transport';
+import type { BrokerClient, ClientSecurity } from '#transport';
 import { type BenchmarkedCluster, firstAddressOf, newClient } from './benchmarked-clusters.ts';
 
 const timeoutMs = 240_000;
@@ -13,7 +13,7 @@ const timeoutMs = 240_000;
  * @returns the id of the topic
  */
 export async function createTopic(
-  { name: cluster, bootstrap }: Pick<BenchmarkedCluster, 'name' | 'bootstrap'>,
+  { name: cluster, bootstrap, security }: Pick<BenchmarkedCluster, 'name' | 'bootstrap'> & { readonly security?: ClientSecurity },
   {
     name,
     partitions,
@@ -22,7 +22,7 @@ export async function createTopic(
   }: { name: string; partitions: number; replicationFactor?: number; configs?: Readonly<Record<string, string>> },
 ): Promise<string> {
   const to = firstAddressOf(bootstrap);
-  const client = newClient();
+  const client = newClient(security);
   try {
     const wanted = {
       name,

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
+import { connect as connectWithTls } from 'node:tls';
 import type { Address } from '#platform';
 
 /** A connection of the load generator. It reads into one buffer, and bypasses Node's streams. */
@@ -11,15 +12,17 @@ export class LoadConnection {
   #buffer = Buffer.allocUnsafeSlow(16 * 1024);
   #filled = 0;
 
-  private constructor({ host, port }: Address) {
+  private constructor({ host, port }: Address, ca: string | undefined) {
     const buffer = () => (this.#filled === 0 ? this.#buffer : this.#buffer.subarray(this.#filled));
-    this.#socket = connect({ host, port, noDelay: true, onread: { buffer, callback: (bytes) => this.#receive(bytes) } });
+    const options = { host, port, onread: { buffer, callback: (bytes: number) => this.#receive(bytes) } };
+    this.#socket = (ca === undefined ? connect(options) : connectWithTls({ ...options, ca })).setNoDelay();
     this.#socket.on('error', (error) => this.onFailure(error));
     this.#socket.on('end', () => this.onFailure(new Error(`${host}:${port} closed the connection`)));
   }
 
-  static async open(address: Address): Promise<LoadConnection> {
-    const connection = new LoadConnection(address);
+  /** @param ca turns on TLS */
+  static async open(address: Address, ca?: string): Promise<LoadConnection> {
+    const connection = new LoadConnection(address, ca);
     await once(connection.#socket, 'connect');
     return connection;
   }

@@ -16,6 +16,8 @@ export interface Totals {
 /** The requests of one connection. A session keeps its offsets and sequence numbers from one run to the next. */
 export interface Session {
   readonly address: Address;
+  /** Turns on TLS. */
+  readonly ca?: string;
   readonly inFlight: number;
   /** Time between requests. By default, each response is followed by the next request at once. */
   readonly intervalMs?: number;
@@ -48,8 +50,8 @@ export function prepareRequest<A extends Api>(api: A, version: number, request: 
 
 const greeting = prepareRequest(apiVersions, 0, {});
 
-async function connectToBroker({ address }: Session): Promise<LoadConnection> {
-  const connection = await LoadConnection.open(address);
+async function connectToBroker({ address, ca }: Session): Promise<LoadConnection> {
+  const connection = await LoadConnection.open(address, ca);
   // Wait until the broker has accepted the connection, because 1,000 connections would overflow its backlog.
   await connection.exchange(greeting);
   return connection;

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { RemoteCluster } from '#client';
 import { NodeClock } from '#platform';
-import { firstAddressOf, newClient } from '../benchmarked-clusters.ts';
+import { firstAddressOf, newClient, type TlsListener } from '../benchmarked-clusters.ts';
 import { createTopic } from '../topics.ts';
 import { runLoad, type Session } from './generator.ts';
 import { consumerSession, type LedPartitions, memberSession, type ProducerShape, producerSession } from './sessions.ts';
@@ -11,6 +11,7 @@ const backlogMb = 500;
 
 interface Load {
   readonly summary: string;
+  readonly partitions?: number;
   sessions(cluster: RemoteCluster, leaders: readonly LedPartitions[]): Promise<Session[]>;
 }
 
@@ -25,6 +26,16 @@ export const loads = {
     summary: '4 connections per broker, each with 5 requests in flight: 3 batches of 150 records of 100 B',
     sessions: producers(4, large),
   },
+  tls: { summary: 'like `small`, over TLS, with one broker', sessions: producers(50, small) },
+  lz4: {
+    summary: 'like large requests, with 1 batch of 60 JSON records of 1 kB',
+    sessions: producers(4, { ...large, batches: 1, records: 60, jsonBytes: 1000, compression: 'lz4' }),
+  },
+  partitions: {
+    summary: 'like large requests, with 50 batches of 1 record of 1 kB',
+    partitions: 1000,
+    sessions: producers(4, { ...large, batches: 50, records: 1, jsonBytes: 1000 }),
+  },
   single: { summary: '1 connection per broker, with 1 request in flight: 1 record of 100 B', sessions: producers(1, small) },
   tail: { summary: '1,000 consumers, each at the tail of one partition; the topic gets 100 records/s', sessions: tailConsumers },
   backlog: { summary: `one consumer per partition reads the older half of ${backlogMb} MB, 1 MiB per fetch`, sessions: backlogConsumers },
@@ -35,6 +46,7 @@ export const loads = {
 export type LoadName = keyof typeof loads;
 
 export interface TopicOptions {
+  readonly partitions?: number;
   readonly replicationFactor?: number;
   readonly configs?: Readonly<Record<string, string>>;
 }
@@ -47,8 +59,17 @@ export async function createLoadTopic(bootstrap: string, options: TopicOptions =
 }
 
 /** Creates a new topic, and the sessions of a load for that topic. */
-export async function prepareLoad(name: LoadName, bootstrap: string, options: TopicOptions = {}): Promise<Session[]> {
-  return prepareSessions(name, bootstrap, await createLoadTopic(bootstrap, options));
+export async function prepareLoad(name: LoadName, bootstrap: string, options: TopicOptions = {}, tls?: TlsListener): Promise<Session[]> {
+  const { partitions = partitionCount }: Load = loads[name];
+  const sessions = await prepareSessions(name, bootstrap, await createLoadTopic(bootstrap, { partitions, ...options }));
+  if (name !== 'tls') return sessions;
+  if (tls === undefined) throw new Error('the load tls needs a single broker that the benchmark has started');
+  return sessions.map((session) => ({ ...session, address: { host: 'localhost', port: tls.port }, ca: tls.ca }));
+}
+
+/** Whether the bare server can imitate a load. It cannot wait for records, and has no TLS. */
+export function canImitate(name: LoadName): boolean {
+  return name !== 'tail' && name !== 'tls';
 }
 
 /** Creates the sessions of a load for a topic from {@link createLoadTopic}. */

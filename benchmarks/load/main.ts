@@ -1,9 +1,15 @@
 import { parseArgs } from 'node:util';
-import { startApacheKafka, startLiteCluster } from '../benchmarked-clusters.ts';
+import {
+  type BenchmarkedCluster,
+  startApacheKafka,
+  startApacheKafkaWithTls,
+  startLiteBrokerWithTls,
+  startLiteCluster,
+} from '../benchmarked-clusters.ts';
 import { formatNumber } from '../statistics.ts';
 import { type LoadResult, runLoad } from './generator.ts';
 import { BareServer, measureSyncedAppends, measureSyncedOverwrite } from './limits.ts';
-import { type LoadName, loads, prepareLoad } from './loads.ts';
+import { canImitate, type LoadName, loads, prepareLoad } from './loads.ts';
 
 const usage = `npm run benchmark load -- LOAD... [--seconds N] [--rounds N] [--brokers N] [--no-fsync] [--bare] [--disk] [--kafka | --bootstrap HOST:PORT [--pids N,N]]
 Sends prepared requests to a new topic, and prints the rate and the brokers' CPU time per request, or per record for consumers.
@@ -35,16 +41,17 @@ if (values.help || positionals.length === 0 || !positionals.every((name) => Obje
 }
 const [seconds, brokers] = [Number(values.seconds), Number(values.brokers)];
 const topic = { replicationFactor: Math.min(3, brokers), ...(values['no-fsync'] && { configs: { 'flush.mode': 'os' } }) };
-const cluster =
+const [startOurs, startKafka] =
+  brokers === 1 && positionals.includes('tls') ? [startLiteBrokerWithTls, startApacheKafkaWithTls] : [startLiteCluster, startApacheKafka];
+const cluster: Omit<BenchmarkedCluster, 'startMs' | 'processes'> =
   values.bootstrap === undefined
-    ? await (values.kafka ? startApacheKafka : startLiteCluster)(brokers)
+    ? await (values.kafka ? startKafka : startOurs)(brokers)
     : { name: values.bootstrap, bootstrap: values.bootstrap, pids: values.pids?.split(',').map(Number) ?? [], stop: async () => {} };
 const bare = values.bare ? await BareServer.start() : undefined;
 try {
   for (const name of positionals as LoadName[]) {
-    const sessions = await prepareLoad(name, cluster.bootstrap, topic);
-    // The bare server cannot wait for records, so it cannot imitate the tail.
-    const runBare = name === 'tail' ? undefined : await bare?.imitate(await prepareLoad(name, cluster.bootstrap, topic));
+    const sessions = await prepareLoad(name, cluster.bootstrap, topic, cluster.tls);
+    const runBare = canImitate(name) ? await bare?.imitate(await prepareLoad(name, cluster.bootstrap, topic)) : undefined;
     for (let round = 0; round < Number(values.rounds); round++) {
       print(`${name}, ${cluster.name}`, await runLoad(sessions, cluster.pids, seconds));
       if (runBare !== undefined) print(`${name}, bare server`, await runBare(seconds));

@@ -1,9 +1,10 @@
 /** The sessions of the load generator. They use the API versions of kafkajs, which every supported broker serves. */
+
 import { randomBytes } from 'node:crypto';
 import { newIdentity, type RemoteCluster, withRetry } from '#client';
 import { sendToCoordinator } from '#client/coordinator.ts';
 import type { Address } from '#platform';
-import { buildRecordBatch, crc32c, decodeResponse, type ErrorName, KafkaError } from '#protocol';
+import { buildRecordBatch, type Codec, crc32c, decodeResponse, type ErrorName, KafkaError } from '#protocol';
 import { fetch } from '#protocol/apis/fetch.ts';
 import { heartbeat } from '#protocol/apis/heartbeat.ts';
 import { joinGroup } from '#protocol/apis/join-group.ts';
@@ -11,6 +12,7 @@ import { offsetCommit } from '#protocol/apis/offset-commit.ts';
 import { produce } from '#protocol/apis/produce.ts';
 import { syncGroup } from '#protocol/apis/sync-group.ts';
 import { batchLengthOverhead, layout } from '#protocol/records/layout.ts';
+import { jsonRecord } from '../json-record.ts';
 import { prepareRequest, type Session } from './generator.ts';
 
 const versions = { produce: 7, fetch: 11, offsetCommit: 5, heartbeat: 3 };
@@ -30,6 +32,9 @@ export interface ProducerShape {
   /** Records per batch. */
   readonly records: number;
   readonly isIdempotent?: boolean;
+  /** The size of a JSON record. By default, a record has 100 random bytes. */
+  readonly jsonBytes?: number;
+  readonly compression?: Codec;
 }
 
 function expectNoError(errorCode: ErrorName): void {
@@ -40,19 +45,24 @@ function expectNoError(errorCode: ErrorName): void {
 export async function producerSession(
   cluster: RemoteCluster,
   { address, topic, partitions }: LedPartitions,
-  { inFlight, batches, records, isIdempotent }: ProducerShape,
+  { inFlight, batches, records, isIdempotent, jsonBytes, compression = 'none' }: ProducerShape,
   first: number,
 ): Promise<Session> {
   const timestamp = BigInt(Date.now());
-  const template = buildRecordBatch({ records: Array.from({ length: records }, () => ({ value: randomBytes(recordBytes), timestamp })) });
+  const newValue = (seed: number) => (jsonBytes === undefined ? randomBytes(recordBytes) : Buffer.from(jsonRecord(seed, jsonBytes)));
+  const template = buildRecordBatch({
+    compression,
+    records: Array.from({ length: records }, (_, seed) => ({ value: newValue(seed), timestamp })),
+  });
   if (isIdempotent) {
     const { producerId, producerEpoch } = await newIdentity(cluster);
     template.writeBigInt64BE(producerId, layout.producerId);
     template.writeInt16BE(producerEpoch, layout.producerEpoch);
   }
   const batchCount = Math.min(batches, partitions.length);
+  const requestsPerCycle = partitions.length % batchCount === 0 ? partitions.length / batchCount : partitions.length;
   // The ring is at least as long as the requests in flight, so that a request is never patched while it is being sent.
-  const ringLength = partitions.length * Math.ceil(inFlight / partitions.length);
+  const ringLength = requestsPerCycle * Math.ceil(inFlight / requestsPerCycle);
   const ring = Array.from({ length: ringLength }, (_, position) => {
     const indexes = Array.from({ length: batchCount }, (_, batch) => partitions[(position * batchCount + batch) % partitions.length]!);
     const topicData = [{ name: topic, partitionData: indexes.map((index) => ({ index, records: template })) }];

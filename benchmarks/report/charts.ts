@@ -11,16 +11,18 @@ export interface Chart {
 
 const asCpuTime = (row: Row): Row => ({ ...row, metric: 'cpuUs', limit: row.limit === 'floor' ? 'floor' : 'bare' });
 
+const chartedRows = [rows.small, rows.large, rows.commit, rows.tls, rows.lz4, rows.partitions];
+
 export const charts = {
   rate: {
     name: 'performance-rate',
     title: 'Rate: longer is better',
-    panels: [rows.small, rows.large, rows.replicatedSmall, rows.replicatedLarge, rows.commit, rows.backlog],
+    panels: chartedRows,
   },
   cpu: {
     name: 'performance-cpu',
     title: 'CPU time per request: shorter is better',
-    panels: [...[rows.small, rows.large, rows.replicatedSmall, rows.replicatedLarge, rows.commit].map(asCpuTime), rows.tail],
+    panels: chartedRows.map(asCpuTime),
   },
 } as const satisfies Readonly<Record<string, Chart>>;
 

@@ -1,5 +1,6 @@
-import { statfsSync } from 'node:fs';
+import { mkdtempSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { thirdParty } from '../../test/compatibility/clients/installed.ts';
 import { formatMedian, formatNumber } from '../statistics.ts';
@@ -9,17 +10,16 @@ import { measureAll } from './measure.ts';
 import { performancePages } from './pages.ts';
 import { type CaseName, type CaseResult, type Results, resultsPath, valuesOf } from './results.ts';
 import { type Row, rows, units } from './rows.ts';
-import { checkTargets } from './targets.ts';
 
 const neededGb = 30;
 const usage = `npm run benchmark report -- [--smoke] [--output DIRECTORY]
 Compares a fresh bundle with Apache Kafka, and writes ${resultsPath}, docs/operating/performance.md, its charts and a part of README.md.
-Takes 15 to 20 minutes on an idle machine with Linux, and ${neededGb} GB in the temporary directory. Fails if a case fails, but not for a missed target.
+Takes about 27 minutes on an idle machine with Linux, and ${neededGb} GB in the temporary directory. Fails if a case fails, but keeps the other cases.
 --smoke runs every case once and briefly. --output replaces the repository as the place for the files; with --smoke, the default is a temporary directory.
-Needs Apache Kafka: npm run test:install`;
+Needs Apache Kafka and franz-go: npm run test:install`;
 
 const { values } = parseArgs({ options: { smoke: { type: 'boolean' }, output: { type: 'string' }, help: { type: 'boolean' } } });
-if (values.help || thirdParty.kafkaTools === undefined) {
+if (values.help || thirdParty.kafkaTools === undefined || thirdParty.franzBenchmark === undefined) {
   console.log(usage);
   process.exit(values.help ? 0 : 2);
 }
@@ -34,18 +34,15 @@ const interrupt = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => interrupt.abort());
 const environment = describeEnvironment();
 const size = isSmokeTest ? { rounds: 1, scale: 0.05 } : { rounds: 5, scale: 1 };
-const measured = await measureAll({ ...size, interrupt: interrupt.signal, report: printCase }).catch((error: unknown) => {
-  if (!interrupt.signal.aborted) throw error;
-  return process.exit(130);
-});
+const measured = await measureAll({ ...size, interrupt: interrupt.signal, report: printCase });
+// An interrupted run must not replace the committed results.
+const output = values.output ?? (interrupt.signal.aborted ? mkdtempSync(join(tmpdir(), 'kafka-lite-report-')) : undefined);
 
 const date = new Date().toISOString().slice(0, 10);
 const results = writeResults<Results>(
   { date, isSmokeTest, ...environment, ...measured },
-  { path: resultsPath, output: values.output, pages: performancePages },
+  { path: resultsPath, output, pages: performancePages },
 );
-for (const { label, target, measured, verdict } of checkTargets(results.cases))
-  console.log(`${verdict}: ${label}: ${measured} (${target})`);
 for (const failure of results.failures) console.error(`failed: ${failure}`);
 process.exitCode = results.failures.length > 0 ? 1 : 0;
 

@@ -1,16 +1,30 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { type BenchmarkedCluster, startApacheKafka, startLiteCluster } from '../benchmarked-clusters.ts';
+import {
+  type BenchmarkedCluster,
+  startApacheKafka,
+  startApacheKafkaWithTls,
+  startLiteBrokerWithTls,
+  startLiteCluster,
+} from '../benchmarked-clusters.ts';
 import { measureEmbeddedCluster } from '../embedded-cluster.ts';
-
+import {
+  createApplicationTopic,
+  deliveryRates,
+  deliverySeconds,
+  explainInvalidRun,
+  runDelivery,
+  runTransactions,
+} from '../end-to-end/loads.ts';
+import { type SecureBrokers, startSecureApacheKafka, startSecureLiteCluster } from '../end-to-end/secure-clusters.ts';
 import { runLoad } from '../load/generator.ts';
 import { BareServer, measureSyncedAppends, measureSyncedOverwrite } from '../load/limits.ts';
 import { createLoadTopic, type LoadName, prepareLoad } from '../load/loads.ts';
 import { flushPageCache } from '../page-cache.ts';
 import { readProcessUsage } from '../usage.ts';
-import { runJavaProducer, runKafkaJs } from './clients.ts';
+import { runJavaProducer } from './clients.ts';
 import { measureFailover } from './failover.ts';
 import type { CaseName, CaseResult, Results, Round, Sample, Subject } from './results.ts';
-import { rowsWithFsync } from './rows.ts';
+import { type Row, rows, rowsWithFsync } from './rows.ts';
 import { warmUp } from './warm-up.ts';
 
 export interface Plan {
@@ -23,7 +37,7 @@ export interface Plan {
   report(name: CaseName, result: CaseResult | Error): void;
 }
 
-type Clusters = Readonly<Record<'ours' | 'kafka', BenchmarkedCluster>>;
+type Clusters<Cluster = BenchmarkedCluster> = Readonly<Record<'ours' | 'kafka', Cluster>>;
 type Runner = (seconds: number) => Promise<Sample> | Sample;
 type Runners = Partial<Record<Subject, Runner>>;
 
@@ -31,64 +45,74 @@ const runSeconds = 1.5;
 const limitSeconds = 0.8;
 /** A shorter run may get no response from a cold cluster. */
 const minRunSeconds = 0.3;
+const transactionSeconds = 3;
+/** For the cases in which each round starts a JVM. */
+const maxSlowRounds = 3;
 const javaRecords = 1_200_000;
 
 /**
- * The loads for one broker, each with the longest warm-up of Apache Kafka in seconds. The first load also warms up code that all loads
+ * The loads for one broker, each with the warm-up of Apache Kafka in seconds. The first load also warms up code that all loads
  * share. The loads that write much data are last, so that the others do not depend on that data.
  */
-const oneBrokerLoads = { small: 40, idempotent: 8, single: 8, tail: 10, heartbeat: 8, commit: 12, large: 12, backlog: 8 } as const;
+const oneBrokerLoads = { small: 40, single: 9, tls: 24, commit: 18, lz4: 12, large: 9, backlog: 9 } as const;
 
 /** The loads whose requests a broker writes to disk. */
-const durableLoads: readonly LoadName[] = ['small', 'idempotent', 'single', 'commit', 'large'];
+const durableLoads: readonly LoadName[] = ['small', 'single', 'commit', 'large'];
 
-/** Measures all cases. A failed case does not end the run. */
+/** Measures all cases. A failed case does not end the run, and an interrupt returns the finished cases. */
 export async function measureAll(plan: Plan): Promise<Pick<Results, 'cases' | 'failures'>> {
   const cases: Results['cases'] = {};
   const failures: string[] = [];
+  const fail = (name: string, error: Error) => failures.push(`${name}: ${error.message.split('\n')[0]}`);
   const measure = async (name: CaseName, work: () => Promise<CaseResult>) => {
+    if (plan.interrupt.aborted) return;
     const result = await work().catch((error: Error) => error);
-    plan.interrupt.throwIfAborted();
-    if (result instanceof Error) failures.push(`${name}: ${result.message.split('\n')[0]}`);
+    if (result instanceof Error) fail(name, result);
     else cases[name] = result;
     plan.report(name, result);
   };
   // An error outside the cases, such as a broker that has crashed, must not discard the results so far.
-  const measureWith = (brokers: number, work: (clusters: Clusters) => Promise<void>) =>
-    withClusters(brokers, work).catch((error: Error) => {
+  const measureGroup = async (name: string, work: (cleanup: AsyncDisposableStack) => Promise<void>) => {
+    try {
       plan.interrupt.throwIfAborted();
+      await using cleanup = new AsyncDisposableStack();
+      await work(cleanup);
+    } catch (error) {
       console.error(error);
-      failures.push(`cluster of ${brokers}: ${error.message.split('\n')[0]}`);
-    });
+      fail(name, error as Error);
+    }
+  };
+  const stop = (cluster: BenchmarkedCluster) => cluster.stop();
+  const slowPlan = { ...plan, rounds: Math.min(plan.rounds, maxSlowRounds) };
 
   const starts = { ours: () => measureStart(startLiteCluster, plan), kafka: () => measureStart(startApacheKafka, plan) };
   await measure('embedded', () => alternate({ ours: () => measureEmbeddedCluster(3) }, plan));
-  await measure('start', () => alternate(starts, plan));
-  await measureWith(1, async (clusters) => {
-    for (const [load, maxWarmupSeconds] of Object.entries(oneBrokerLoads) as [LoadName, number][])
-      await measure(load, () => measureLoad(clusters, load, maxWarmupSeconds, plan));
-    await measure('kafkajs', () => measureClient(clusters, runKafkaJs, plan));
-    const java = (cluster: BenchmarkedCluster, topic: string) => runJavaProducer(cluster, topic, Math.round(javaRecords * plan.scale));
-    await measure('java', () => measureClient(clusters, java, plan));
+  await measure('start', () => alternate(starts, slowPlan));
+  // These brokers run first, because the deletion of the others' data would disturb the latencies.
+  await measureGroup('three secure brokers', async (cleanup) => {
+    const clusters = { ours: await startSecureLiteCluster(cleanup), kafka: await startSecureApacheKafka(cleanup) };
+    for (const cluster of Object.values(clusters)) await createApplicationTopic(cluster);
+    await measure('busyDelivery', () => measureDelivery(clusters, deliveryRates.busyDelivery, 120, plan));
+    await measure('lightDelivery', () => measureDelivery(clusters, deliveryRates.lightDelivery, 9, plan));
+    await measure('transactions', () => measureTransactions(clusters, 27, plan));
   });
-  await measureWith(3, async (clusters) => {
-    await measure('replicatedSmall', () => measureLoad(clusters, 'small', 60, plan));
-    await measure('replicatedLarge', () => measureLoad(clusters, 'large', 20, plan));
+  await measureGroup('one broker', async (cleanup) => {
+    const clusters = {
+      ours: cleanup.adopt(await startLiteBrokerWithTls(), stop),
+      kafka: cleanup.adopt(await startApacheKafkaWithTls(), stop),
+    };
+    for (const [load, warmupSeconds] of Object.entries(oneBrokerLoads) as [LoadName, number][])
+      await measure(load, () => measureLoad(clusters, load, warmupSeconds, plan));
+    await measure('java', () => measureJavaProducer(clusters, slowPlan));
+    // This case is last, so that the others run on brokers with few partitions.
+    await measure('partitions', () => measureLoad(clusters, 'partitions', 12, plan));
   });
-  await measureWith(3, ({ ours, kafka }) =>
-    measure('failover', () => alternate({ ours: () => measureFailover(ours), kafka: () => measureFailover(kafka) }, plan)),
-  );
+  await measureGroup('three brokers', async (cleanup) => {
+    const [ours, kafka] = [cleanup.adopt(await startLiteCluster(3), stop), cleanup.adopt(await startApacheKafka(3), stop)];
+    await measure('failover', () => alternate({ ours: () => measureFailover(ours), kafka: () => measureFailover(kafka) }, slowPlan));
+    await measure('replicatedLarge', () => measureLoad({ ours, kafka }, 'large', 36, plan));
+  });
   return { cases, failures };
-}
-
-async function withClusters(brokers: number, work: (clusters: Clusters) => Promise<void>): Promise<void> {
-  const ours = await startLiteCluster(brokers);
-  try {
-    const kafka = await startApacheKafka(brokers);
-    await work({ ours, kafka }).finally(() => kafka.stop());
-  } finally {
-    await ours.stop();
-  }
 }
 
 /** Measures the subjects in turn, once per round. */
@@ -107,10 +131,10 @@ async function alternate(runners: Runners, { rounds: count, scale, interrupt }: 
   return { rounds };
 }
 
-async function measureLoad({ ours, kafka }: Clusters, load: LoadName, maxWarmupSeconds: number, plan: Plan): Promise<CaseResult> {
+async function measureLoad({ ours, kafka }: Clusters, load: LoadName, warmupSeconds: number, plan: Plan): Promise<CaseResult> {
   const replicationFactor = ours.pids.length;
   const prepare = async (cluster: BenchmarkedCluster, configs = {}) => {
-    const sessions = await prepareLoad(load, cluster.bootstrap, { replicationFactor, configs });
+    const sessions = await prepareLoad(load, cluster.bootstrap, { replicationFactor, configs }, cluster.tls);
     return (seconds: number) => runLoad(sessions, cluster.pids, seconds);
   };
   const isDurable = replicationFactor === 1 && durableLoads.includes(load);
@@ -119,19 +143,16 @@ async function measureLoad({ ours, kafka }: Clusters, load: LoadName, maxWarmupS
   try {
     const [runOurs, runKafka] = [await prepare(ours), await prepare(kafka)];
     const runners: Runners = { ours: runOurs, kafka: runKafka };
-    // The bare server cannot wait for records.
-    if (load !== 'tail') runners[limit] = await bare.imitate(await prepareLoad(load, ours.bootstrap, { replicationFactor }));
+    if (Object.values<Row>(rows).some((row) => row.name === load && row.limit !== undefined))
+      runners[limit] = await bare.imitate(await prepareLoad(load, ours.bootstrap, { replicationFactor }));
     if (load === 'single') runners.withoutFsync = await prepare(ours, { 'flush.mode': 'os' });
     if (replicationFactor === 1 && rowsWithFsync.some(({ name }) => name === load))
       runners.kafkaWithFsync = await prepare(kafka, { 'flush.messages': '1' });
-    if (load === 'single' || load === 'large') runners.disk = load === 'single' ? measureSyncedOverwrite : measureSyncedAppends;
+    if (load === 'single' || replicationFactor > 1) runners.disk = load === 'single' ? measureSyncedOverwrite : measureSyncedAppends;
 
-    const kafkaWarmup = await warmUp(maxWarmupSeconds * plan.scale, async (seconds) => {
-      const { rate, cpuUs } = await runKafka(seconds);
-      return load === 'tail' ? 1 / cpuUs : rate; // The tail has a fixed rate.
-    });
+    const kafkaWarmup = await warmUp(warmupSeconds * plan.scale, async (seconds) => (await runKafka(seconds)).rate);
     await flushPageCache();
-    await runOurs(Math.max(3, maxWarmupSeconds / 3) * plan.scale);
+    await runOurs(Math.max(3, warmupSeconds / 3) * plan.scale);
     for (const run of [runners.withoutFsync, runners.kafkaWithFsync, runners[limit]]) await run?.(2 * plan.scale);
     return { ...(await alternate(runners, plan)), kafkaWarmup };
   } finally {
@@ -139,14 +160,41 @@ async function measureLoad({ ours, kafka }: Clusters, load: LoadName, maxWarmupS
   }
 }
 
-/** Runs a real client. The generator's loads have warmed up the brokers. */
-async function measureClient(
-  { ours, kafka }: Clusters,
-  run: (cluster: BenchmarkedCluster, topic: string, seconds: number) => Promise<Sample>,
+async function measureDelivery(
+  { ours, kafka }: Clusters<SecureBrokers>,
+  rate: number,
+  warmupSeconds: number,
   plan: Plan,
 ): Promise<CaseResult> {
+  const run = async (cluster: SecureBrokers): Promise<Sample> => {
+    const result = await runDelivery(cluster, rate, deliverySeconds * plan.scale);
+    // A smoke test is too short for retention, and its brokers are cold.
+    const problem = plan.scale < 1 ? undefined : explainInvalidRun(result, rate);
+    if (problem !== undefined) throw new Error(`${cluster.name} ${problem}`);
+    return { rate: result.rate, p50Ms: result.p50Ms, p99Ms: result.p99Ms, p999Ms: result.p999Ms };
+  };
+  const warmUpOurs = () => runDelivery(ours, rate, (warmupSeconds / 10) * plan.scale);
+  await warmUpOurs(); // Start our logs now, so that they are as old as Kafka's in the first round.
+  const kafkaWarmup = await warmUp(warmupSeconds * plan.scale, async (seconds) => 1 / (await runDelivery(kafka, rate, seconds)).p50Ms);
+  await warmUpOurs();
+  return { ...(await alternate({ ours: () => run(ours), kafka: () => run(kafka) }, plan)), kafkaWarmup };
+}
+
+async function measureTransactions({ ours, kafka }: Clusters<SecureBrokers>, warmupSeconds: number, plan: Plan): Promise<CaseResult> {
+  const run = (cluster: SecureBrokers) => runTransactions(cluster, Math.max(minRunSeconds, transactionSeconds * plan.scale));
+  const kafkaWarmup = await warmUp(warmupSeconds * plan.scale, async (seconds) => (await runTransactions(kafka, seconds)).rate);
+  await runTransactions(ours, (warmupSeconds / 3) * plan.scale);
+  return { ...(await alternate({ ours: () => run(ours), kafka: () => run(kafka) }, plan)), kafkaWarmup };
+}
+
+/** Has no warm-up of the brokers, because the generator's loads have run before. */
+async function measureJavaProducer({ ours, kafka }: Clusters, plan: Plan): Promise<CaseResult> {
   const [ourTopic, kafkaTopic] = [await createLoadTopic(ours.bootstrap), await createLoadTopic(kafka.bootstrap)];
-  const runners: Runners = { ours: (seconds) => run(ours, ourTopic, seconds), kafka: (seconds) => run(kafka, kafkaTopic, seconds) };
+  const records = Math.round(javaRecords * plan.scale);
+  const runners: Runners = {
+    ours: () => runJavaProducer(ours, ourTopic, records),
+    kafka: () => runJavaProducer(kafka, kafkaTopic, records),
+  };
   await alternate(runners, { ...plan, rounds: 1 }); // This round warms up the client, and the code for its API versions.
   return alternate(runners, plan);
 }

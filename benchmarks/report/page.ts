@@ -1,9 +1,9 @@
+import { deliverySeconds, transactionShape } from '../end-to-end/loads.ts';
 import { loads, partitionCount } from '../load/loads.ts';
 import { formatMedian, formatNumber } from '../statistics.ts';
 import { type Chart, charts, chartWidth } from './charts.ts';
 import { type Metric, programNames, type Results, ratiosOf } from './results.ts';
 import { formatValues, type Row, rows, rowsWithFsync } from './rows.ts';
-import { checkTargets } from './targets.ts';
 
 /** Writes docs/operating/performance.md. Every number about performance comes from the results. */
 export function renderPerformancePage(results: Results): string {
@@ -12,6 +12,11 @@ export function renderPerformancePage(results: Results): string {
   const withCpuTime = (row: Row, per = 'request'): Row[] => [
     row,
     { label: `… CPU time per ${per}`, name: row.name, metric: 'cpuUs', limit: row.limit === 'floor' ? 'floor' : 'bare' },
+  ];
+  const withPercentiles = (row: Row): Row[] => [
+    row,
+    { ...row, label: '… p50', metric: 'p50Ms' },
+    { ...row, label: '… p99.9', metric: 'p999Ms' },
   ];
   const embedded = (label: string, metric: Metric) => `| ${label} | ${formatValues(results, { name: 'embedded', metric }, 'ours')} |`;
   return `# Performance
@@ -27,13 +32,22 @@ ${picture(charts.rate)}
 
 ${picture(charts.cpu)}
 
+## End to end
+Three brokers use TLS, SCRAM and ACLs. franz-go sends keyed JSON records of 1 kB with lz4 to 100 partitions with three replicas. A consumer group with one member reads them.
+Latency counts from the planned send time, and includes the client's default linger of 10 ms. A round takes ${deliverySeconds} s, with segment rolls and retention.
+For transactions, ${transactionShape.producers} producers each commit ${transactionShape.recordsPerTransaction} records at a time.
+
+${table(...withPercentiles(rows.lightDelivery), ...withPercentiles(rows.busyDelivery), rows.transactions)}
+
 ## Produce
 All requests have \`acks=all\`. Rows with three replicas have three brokers, which share the cores and the disk. The disk then writes each byte three times.
 
 - Small requests: ${loads.small.summary}.
 - Large requests: ${loads.large.summary}.
+- ${rows.lz4.label}: ${loads.lz4.summary}.
+- ${rows.partitions.label}: ${loads.partitions.summary}.
 
-${table(...[rows.small, rows.idempotent, rows.large, rows.replicatedSmall, rows.replicatedLarge].flatMap((row) => withCpuTime(row)))}
+${table(...[rows.small, rows.tls, rows.large, rows.lz4, rows.partitions, rows.replicatedLarge].flatMap((row) => withCpuTime(row)))}
 
 ### Latency
 One connection sends one small request at a time.
@@ -47,18 +61,16 @@ Here, the topic in Apache Kafka has \`flush.messages=1\`. It then fsyncs each re
 
 ${table(...rowsWithFsync)}
 
-### Real clients
-These clients use much of the CPU time themselves, so they limit the rate. Records have 100 B.
-The Java producer is Kafka's \`producer-perf\`, with idempotence. kafkajs has one producer, and 50 loops that each await \`send()\` with one record.
+### Java producer
+Kafka's \`producer-perf\` sends records of 100 B, with idempotence. It uses much of the CPU time itself, so it limits the rate.
 
-${table(...withCpuTime(rows.java, 'record'), ...withCpuTime(rows.kafkajs, 'record'))}
+${table(...withCpuTime(rows.java, 'record'))}
 
 ## Consume
-- Tail: ${loads.tail.summary}.
 - Page cache: ${loads.backlog.summary}.
-- Offset commits: ${loads.commit.summary}. For heartbeats, each group has 1 heartbeat in flight.
+- Offset commits: ${loads.commit.summary}.
 
-${table(rows.tail, { ...rows.tail, label: '… delivered records', metric: 'rate' }, ...withCpuTime(rows.backlog, 'record'), ...withCpuTime(rows.commit), ...withCpuTime(rows.heartbeat))}
+${table(...withCpuTime(rows.backlog, 'record'), ...withCpuTime(rows.commit))}
 
 ## Start and failover
 A start ends when one broker acknowledges its first record. For Apache Kafka, it includes formatting the storage.
@@ -78,27 +90,20 @@ ${embedded('second `startCluster({ brokers: 3 })`', 'startAgainMs')}
 ${embedded('`reset()`', 'resetMs')}
 ${embedded('memory of the idle process, Node.js included', 'residentMb')}
 
-## Targets
-| case | target | median | |
-|---|---|---|---|
-${checkTargets(cases)
-  .map(({ label, target, measured, verdict }) => `| ${label} | ${target} | ${measured} | ${verdict} |`)
-  .join('\n')}
-
 ## Method
 - **Machine:** ${machine.cores} cores (${machine.cpu}), ${machine.memoryGb} GB of memory, ${machine.system}. The brokers and the load generator share the cores.
 - **Versions:** kafka-lite-cluster ${versions.ours}, freshly bundled, on Node.js ${versions.node}. Apache Kafka runs on Java ${versions.java} with a heap of 1 GB.
 - **The load generator** sends prepared requests to ${partitionCount} partitions, and checks every error code. It needs ${formatValues(results, { name: 'small', metric: 'generatorCpuUs' }, 'ours')} of CPU time per small request.
-- **Rounds:** a round measures the programs in turn, and each case has ${Object.values(cases)[0]?.rounds.length}. Tables show the median and the range. A ratio is our value divided by Kafka's in the same round.
+- **Rounds:** a round measures the programs in turn, and most cases have ${cases.small?.rounds.length}. Tables show the median and the range. A ratio is our value divided by Kafka's in the same round.
 - **CPU time** is that of all brokers, with all their threads.
 - **Limits:** the bare server is a \`node:net\` server that answers each request with a prepared response. The durable server first computes a checksum, and commits the requests to disk in groups. The disk's rate is that of appends, with an \`fdatasync\` after each 256 KiB.
 - **The page cache is flushed between runs,** so that Kafka's dirty pages do not delay our fsyncs. Kafka's numbers therefore exclude most of its disk writes.
-- **Warm-up:** our brokers run each load for a few seconds. Apache Kafka runs each load of the generator until its rate stops rising, within a time limit. ${describeWarmups(results)}
+- **Warm-up:** our brokers run each load for a few seconds. Apache Kafka runs it for up to two minutes. ${describeWarmups(results)}
 ${failures.map((failure) => `- **Failed:** ${failure}\n`).join('')}
 ## Repeat the measurements
-The report needs 15 to 20 minutes, 30 GB of disk space and an idle machine with Linux. It writes this page.
+The report needs about 27 minutes, 30 GB of disk space and an idle machine with Linux. It writes this page.
 
-<!-- not run: it takes 15 to 20 minutes; test/compatibility/clients/benchmarks.long.test.ts runs the report with --smoke -->
+<!-- not run: it takes about 27 minutes; test/compatibility/clients/benchmarks.long.test.ts runs the report with --smoke -->
 \`\`\`sh
 npm run test:install              # Apache Kafka and its tools, once
 npm run benchmark report
@@ -109,6 +114,7 @@ npm run benchmark load -- small   # one load, in seconds
 
 function comparisonTable(results: Results, shown: readonly Row[]): string {
   const lines = shown.map((row) => {
+    if (results.cases[row.name] === undefined) return [row.label, 'not measured', '', '', ''];
     const limit = row.limit === undefined ? '' : formatValues(results, row, row.limit);
     const ratio = formatMedian(ratiosOf(results.cases[row.name], row.against ?? 'kafka', row.metric));
     const values = [formatValues(results, row, 'ours'), formatValues(results, row, row.against ?? 'kafka'), ratio];
@@ -126,8 +132,8 @@ function describeWarmups({ cases }: Results): string {
     return warmup?.isCapped ? `\n  - ${label}: ${formatNumber(warmup.seconds)} s` : [];
   });
   return capped.length === 0
-    ? 'No load reached the limit.'
-    : `In these cases it was still getting faster at the limit, so their ratios flatter us:${capped.join('')}`;
+    ? 'Its speed had stopped rising in all cases.'
+    : `In these cases it was still getting faster, so their ratios flatter us:${capped.join('')}`;
 }
 
 function picture({ name, title }: Chart): string {

@@ -17,11 +17,20 @@ export const programNames = {
 /** What a round measures in turn. `withoutFsync` is our broker with `flush.mode=os`, and `kafkaWithFsync` has `flush.messages=1`. */
 export type Subject = keyof typeof programNames | 'withoutFsync' | 'kafkaWithFsync';
 
-export type Metric = keyof LoadResult | 'startMs' | 'residentMb' | 'waitMs' | 'importMs' | 'startAgainMs' | 'resetMs';
+export type Metric = keyof LoadResult | 'p999Ms' | 'startMs' | 'residentMb' | 'waitMs' | 'importMs' | 'startAgainMs' | 'resetMs';
 export type Sample = Readonly<Partial<Record<Metric, number>>>;
 export type Round = Partial<Record<Subject, Sample>>;
 
-export type CaseName = LoadName | 'replicatedSmall' | 'replicatedLarge' | 'java' | 'kafkajs' | 'start' | 'embedded' | 'failover';
+export type CaseName =
+  | LoadName
+  | 'busyDelivery'
+  | 'lightDelivery'
+  | 'transactions'
+  | 'replicatedLarge'
+  | 'java'
+  | 'start'
+  | 'embedded'
+  | 'failover';
 
 export interface Warmup {
   readonly seconds: number;

@@ -1,4 +1,5 @@
-import { formatMedian } from '../statistics.ts';
+import { deliveryRates } from '../end-to-end/loads.ts';
+import { formatMedian, formatNumber } from '../statistics.ts';
 import { type CaseName, type Metric, type Results, type Subject, valuesOf } from './results.ts';
 
 /** One metric of one case, in a table or a chart. */
@@ -19,6 +20,7 @@ export const units: Readonly<Record<Metric, string>> = {
   generatorCpuUs: ' µs',
   p50Ms: ' ms',
   p99Ms: ' ms',
+  p999Ms: ' ms',
   startMs: ' ms',
   startAgainMs: ' ms',
   importMs: ' ms',
@@ -27,19 +29,26 @@ export const units: Readonly<Record<Metric, string>> = {
   residentMb: ' MB',
 };
 
+const delivery = (name: keyof typeof deliveryRates): Row => ({
+  label: `End-to-end p99, ${formatNumber(deliveryRates[name])} records/s, three secure brokers`,
+  name,
+  metric: 'p99Ms',
+});
+
 export const rows = {
+  lightDelivery: delivery('lightDelivery'),
+  busyDelivery: delivery('busyDelivery'),
+  transactions: { label: 'Transactions, three secure brokers', name: 'transactions', metric: 'rate' },
   small: { label: 'Small requests', name: 'small', metric: 'rate', limit: 'floor' },
-  idempotent: { label: 'Small requests, idempotent', name: 'idempotent', metric: 'rate', limit: 'floor' },
   large: { label: 'Large requests', name: 'large', metric: 'mbPerSecond', limit: 'floor' },
-  replicatedSmall: { label: 'Small requests, three replicas', name: 'replicatedSmall', metric: 'rate', limit: 'bare' },
+  tls: { label: 'Small requests, TLS', name: 'tls', metric: 'rate' },
+  lz4: { label: 'lz4 batches', name: 'lz4', metric: 'rate' },
+  partitions: { label: '1,000 partitions', name: 'partitions', metric: 'mbPerSecond' },
   replicatedLarge: { label: 'Large requests, three replicas', name: 'replicatedLarge', metric: 'mbPerSecond', limit: 'disk' },
   latency: { label: 'One request at a time, p50', name: 'single', metric: 'p50Ms', limit: 'floor' },
   java: { label: 'Java producer, records', name: 'java', metric: 'rate' },
-  kafkajs: { label: 'kafkajs, records', name: 'kafkajs', metric: 'rate' },
-  tail: { label: '1,000 consumers at the tail, CPU time per record', name: 'tail', metric: 'cpuUs' },
   backlog: { label: 'Reading from the page cache', name: 'backlog', metric: 'mbPerSecond', limit: 'bare' },
   commit: { label: 'Offset commits', name: 'commit', metric: 'rate', limit: 'floor' },
-  heartbeat: { label: 'Heartbeats', name: 'heartbeat', metric: 'rate', limit: 'bare' },
   start: { label: 'Start, until the first record', name: 'start', metric: 'startMs' },
   memory: { label: 'Memory of an idle broker', name: 'start', metric: 'residentMb' },
   failover: { label: 'New leader after a kill, three brokers', name: 'failover', metric: 'waitMs' },

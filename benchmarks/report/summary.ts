@@ -8,20 +8,22 @@ const generatedPart =
 /** The README shows only these rows, to stay short. docs/operating/performance.md has all of them. */
 const shownRows = [
   rows.start,
-  rows.memory,
   rows.failover,
-  rows.small,
+  rows.busyDelivery,
+  rows.transactions,
+  rows.tls,
+  rows.lz4,
+  rows.partitions,
   rows.large,
-  rows.replicatedSmall,
   rows.latency,
   rows.commit,
-  ...rowsWithFsync,
+  ...rowsWithFsync.filter(({ name }) => name === 'small'),
 ];
 
 const clearFactor = 1.2;
 
 /** The results of a comparison for us, in the order of the table. */
-const outcomes = ['win', 'tie', 'loss'] as const;
+const outcomes = ['win', 'tie', 'undecided', 'loss'] as const;
 type Outcome = (typeof outcomes)[number];
 
 /** Replaces the comparison with Apache Kafka in the README. The numbers and the verdicts come from the results. */
@@ -49,8 +51,11 @@ function summaryRow({ label, name, metric, against }: Row, { cases }: Results): 
   const [ours, kafka] = (['ours', against ?? 'kafka'] as const).map((subject) =>
     formatNumber(medianOf(valuesOf(cases[name], subject, metric))),
   );
-  const note = against === undefined && cases[name]?.kafkaWarmup?.isCapped ? ', still warming up' : '';
-  const outcome = outcomeOf(ratios, metric);
+  const isWarmingUp = cases[name]?.kafkaWarmup?.isCapped === true;
+  const note = isWarmingUp ? ', warming' : '';
+  const measured = outcomeOf(ratios, metric);
+  // Only a loss counts against a Kafka that is still getting faster.
+  const outcome = isWarmingUp && measured !== 'loss' ? 'undecided' : measured;
   return [{ outcome, text: `| ${label} | ${verdictOf(outcome, metric)} | ${ours}${units[metric]} | ${kafka}${units[metric]}${note} |` }];
 }
 
@@ -64,5 +69,5 @@ function outcomeOf(ratios: readonly number[], metric: Row['metric']): Outcome {
 
 function verdictOf(outcome: Outcome, metric: Row['metric']): string {
   const [win, loss] = metric === 'residentMb' ? ['smaller', 'larger'] : ['faster', 'slower'];
-  return { win: `**${win}**`, tie: 'about equal', loss: `**${loss}**` }[outcome];
+  return { win: `**${win}**`, tie: 'about equal', undecided: 'undecided', loss: `**${loss}**` }[outcome];
 }

@@ -1,22 +1,24 @@
+import { medianOf } from '../statistics.ts';
 import type { Warmup } from './results.ts';
 
-/** Single windows vary too much, so three are compared with the three before them. */
+/** Single windows vary too much, so the last three are compared with the three before them. */
 const comparedWindows = 3;
-const minGain = 1.02;
+const windowCount = 3 * comparedWindows;
+/** The medians of a warm program differ by about this factor. */
+const noise = 1.1;
 
 /**
- * Runs a load in windows until its speed stops rising, because a JVM compiles code for a long time.
+ * Runs a load in windows, because a JVM compiles code for a long time. It never ends early, because one slow window looks like a plateau.
+ * @param seconds less than one per window is too short to judge, and counts as still warming up
  * @param measureSpeed runs one window
  */
-export async function warmUp(maxSeconds: number, measureSpeed: (seconds: number) => Promise<number>): Promise<Warmup> {
-  const windowSeconds = Math.min(maxSeconds, Math.max(1, maxSeconds / 10));
-  const speeds: number[] = [];
-  const sumFrom = (start: number) => speeds.slice(start).reduce((sum, speed) => sum + speed, 0);
-  while (speeds.length < Math.round(maxSeconds / windowSeconds)) {
-    speeds.push(await measureSpeed(windowSeconds));
-    const recent = sumFrom(-comparedWindows);
-    if (speeds.length >= 2 * comparedWindows && recent <= minGain * (sumFrom(-2 * comparedWindows) - recent))
-      return { seconds: speeds.length * windowSeconds, isCapped: false };
+export async function warmUp(seconds: number, measureSpeed: (seconds: number) => Promise<number>): Promise<Warmup> {
+  if (seconds < windowCount) {
+    await measureSpeed(seconds);
+    return { seconds, isCapped: true };
   }
-  return { seconds: maxSeconds, isCapped: true };
+  const speeds: number[] = [];
+  while (speeds.length < windowCount) speeds.push(await measureSpeed(seconds / windowCount));
+  const [earlier, recent] = [speeds.slice(comparedWindows, -comparedWindows), speeds.slice(-comparedWindows)];
+  return { seconds, isCapped: medianOf(recent) > noise * medianOf(earlier) || Math.min(...recent) > Math.max(...earlier) };
 }

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { appendFileSync, mkdtempSync, readFileSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { type RequestOptions, request } from 'node:https';
 import { tmpdir } from 'node:os';
@@ -78,6 +78,14 @@ export class SecureCluster {
     await broker.ended;
     this.brokers.delete(id);
     appendFileSync(join(this.directory, `broker-${id}.log`), broker.errors);
+  }
+
+  /** Kills all brokers and deletes their data. @throws if a broker has exited unexpectedly, with its output */
+  async [Symbol.asyncDispose](): Promise<void> {
+    const crashed = [...this.brokers.values()].find(({ process }) => (process.exitCode ?? process.signalCode) !== null);
+    await Promise.all([...this.brokers.keys()].map((id) => this.stop(id, 'SIGKILL')));
+    rmSync(this.directory, { recursive: true });
+    if (crashed !== undefined) throw new Error(`a broker exited unexpectedly\n${crashed.errors.slice(-4_000)}`);
   }
 
   /** Runs a command of kafka-lite-cluster as the admin. @returns its standard output */

@@ -68,13 +68,7 @@ async function startPlain({ count }: Layout, cleanup: AsyncDisposableStack): Pro
 
 async function startSecure({ count }: Layout, cleanup: AsyncDisposableStack): Promise<Brokers> {
   const ports = await freePorts(count);
-  const cluster = new SecureCluster(ports, { args: [] });
-  cleanup.defer(async () => {
-    const crashed = [...cluster.brokers.values()].find(({ process }) => (process.exitCode ?? process.signalCode) !== null);
-    await Promise.all([...cluster.brokers.keys()].map((id) => cluster.stop(id, 'SIGKILL')));
-    rmSync(cluster.directory, { recursive: true });
-    if (crashed !== undefined) throw new Error(`a broker exited unexpectedly\n${crashed.errors.slice(-4_000)}`);
-  });
+  const cluster = cleanup.use(new SecureCluster(ports, { args: [] }));
   await (await cluster.start(1)).untilError('the cluster is secure', timeoutMs);
   for (const id of brokerIds.slice(1, count)) await cluster.start(id, { joinToken: await cluster.command('join-token') });
   return {
