@@ -7,8 +7,8 @@ import { formatNumber } from '../statistics.ts';
 import { createTopic } from '../topics.ts';
 import { allowedPrefix, type SecureBrokers } from './secure-clusters.ts';
 
-/** Records per second. */
-export const deliveryRates = { busyDelivery: 2000, lightDelivery: 500 } as const;
+/** Records per second. On two cores, a cold Apache Kafka lags by a second at 2,000. */
+export const deliveryRates = { busyDelivery: 1000, lightDelivery: 250 } as const;
 export const deliverySeconds = 30;
 export const transactionShape = { producers: 10, recordsPerTransaction: 5 } as const;
 
@@ -35,7 +35,7 @@ export async function createApplicationTopic(cluster: SecureBrokers): Promise<vo
     'segment.ms': '120000',
     'segment.jitter.ms': '120000',
     // Retain by size, so that an idle cluster deletes nothing while the other one is measured.
-    'retention.bytes': String(256 * 1024),
+    'retention.bytes': String(128 * 1024),
     'file.delete.delay.ms': '1000',
   };
   await createTopic(cluster, { name: topic, partitions, replicationFactor: 3, configs });

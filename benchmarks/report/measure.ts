@@ -17,7 +17,7 @@ import {
 } from '../end-to-end/loads.ts';
 import { type SecureBrokers, startSecureApacheKafka, startSecureLiteCluster } from '../end-to-end/secure-clusters.ts';
 import { runLoad } from '../load/generator.ts';
-import { BareServer, measureSyncedAppends, measureSyncedOverwrite } from '../load/limits.ts';
+import { BareServer, measureSyncedOverwrite } from '../load/limits.ts';
 import { createLoadTopic, type LoadName, prepareLoad } from '../load/loads.ts';
 import { flushPageCache } from '../page-cache.ts';
 import { readProcessUsage } from '../usage.ts';
@@ -25,7 +25,7 @@ import { runJavaProducer } from './clients.ts';
 import { measureFailover } from './failover.ts';
 import type { CaseName, CaseResult, Results, Round, Sample, Subject } from './results.ts';
 import { type Row, rows, rowsWithFsync } from './rows.ts';
-import { warmUp } from './warm-up.ts';
+import { isRising, warmUp } from './warm-up.ts';
 
 export interface Plan {
   readonly rounds: number;
@@ -41,12 +41,12 @@ type Clusters<Cluster = BenchmarkedCluster> = Readonly<Record<'ours' | 'kafka', 
 type Runner = (seconds: number) => Promise<Sample> | Sample;
 type Runners = Partial<Record<Subject, Runner>>;
 
-const runSeconds = 1.5;
+const runSeconds = 1.2;
 const limitSeconds = 0.8;
 /** A shorter run may get no response from a cold cluster. */
 const minRunSeconds = 0.3;
 const transactionSeconds = 3;
-/** For the cases in which each round starts a JVM. */
+/** For the cases in which each round starts a JVM or many clients. */
 const maxSlowRounds = 3;
 const javaRecords = 1_200_000;
 
@@ -93,8 +93,8 @@ export async function measureAll(plan: Plan): Promise<Pick<Results, 'cases' | 'f
     const clusters = { ours: await startSecureLiteCluster(cleanup), kafka: await startSecureApacheKafka(cleanup) };
     for (const cluster of Object.values(clusters)) await createApplicationTopic(cluster);
     await measure('busyDelivery', () => measureDelivery(clusters, deliveryRates.busyDelivery, 120, plan));
-    await measure('lightDelivery', () => measureDelivery(clusters, deliveryRates.lightDelivery, 9, plan));
-    await measure('transactions', () => measureTransactions(clusters, 27, plan));
+    await measure('lightDelivery', () => measureDelivery(clusters, deliveryRates.lightDelivery, 0, plan));
+    await measure('transactions', () => measureTransactions(clusters, 27, slowPlan));
   });
   await measureGroup('one broker', async (cleanup) => {
     const clusters = {
@@ -110,7 +110,6 @@ export async function measureAll(plan: Plan): Promise<Pick<Results, 'cases' | 'f
   await measureGroup('three brokers', async (cleanup) => {
     const [ours, kafka] = [cleanup.adopt(await startLiteCluster(3), stop), cleanup.adopt(await startApacheKafka(3), stop)];
     await measure('failover', () => alternate({ ours: () => measureFailover(ours), kafka: () => measureFailover(kafka) }, slowPlan));
-    await measure('replicatedLarge', () => measureLoad({ ours, kafka }, 'large', 36, plan));
   });
   return { cases, failures };
 }
@@ -132,23 +131,21 @@ async function alternate(runners: Runners, { rounds: count, scale, interrupt }: 
 }
 
 async function measureLoad({ ours, kafka }: Clusters, load: LoadName, warmupSeconds: number, plan: Plan): Promise<CaseResult> {
-  const replicationFactor = ours.pids.length;
   const prepare = async (cluster: BenchmarkedCluster, configs = {}) => {
-    const sessions = await prepareLoad(load, cluster.bootstrap, { replicationFactor, configs }, cluster.tls);
+    const sessions = await prepareLoad(load, cluster.bootstrap, { configs }, cluster.tls);
     return (seconds: number) => runLoad(sessions, cluster.pids, seconds);
   };
-  const isDurable = replicationFactor === 1 && durableLoads.includes(load);
+  const isDurable = durableLoads.includes(load);
   const limit = isDurable ? 'floor' : 'bare';
   const bare = await BareServer.start({ isDurable });
   try {
     const [runOurs, runKafka] = [await prepare(ours), await prepare(kafka)];
     const runners: Runners = { ours: runOurs, kafka: runKafka };
     if (Object.values<Row>(rows).some((row) => row.name === load && row.limit !== undefined))
-      runners[limit] = await bare.imitate(await prepareLoad(load, ours.bootstrap, { replicationFactor }));
+      runners[limit] = await bare.imitate(await prepareLoad(load, ours.bootstrap));
     if (load === 'single') runners.withoutFsync = await prepare(ours, { 'flush.mode': 'os' });
-    if (replicationFactor === 1 && rowsWithFsync.some(({ name }) => name === load))
-      runners.kafkaWithFsync = await prepare(kafka, { 'flush.messages': '1' });
-    if (load === 'single' || replicationFactor > 1) runners.disk = load === 'single' ? measureSyncedOverwrite : measureSyncedAppends;
+    if (rowsWithFsync.some(({ name }) => name === load)) runners.kafkaWithFsync = await prepare(kafka, { 'flush.messages': '1' });
+    if (load === 'single') runners.disk = measureSyncedOverwrite;
 
     const kafkaWarmup = await warmUp(warmupSeconds * plan.scale, async (seconds) => (await runKafka(seconds)).rate);
     await flushPageCache();
@@ -173,11 +170,18 @@ async function measureDelivery(
     if (problem !== undefined) throw new Error(`${cluster.name} ${problem}`);
     return { rate: result.rate, p50Ms: result.p50Ms, p99Ms: result.p99Ms, p999Ms: result.p999Ms };
   };
-  const warmUpOurs = () => runDelivery(ours, rate, (warmupSeconds / 10) * plan.scale);
-  await warmUpOurs(); // Start our logs now, so that they are as old as Kafka's in the first round.
-  const kafkaWarmup = await warmUp(warmupSeconds * plan.scale, async (seconds) => 1 / (await runDelivery(kafka, rate, seconds)).p50Ms);
-  await warmUpOurs();
-  return { ...(await alternate({ ours: () => run(ours), kafka: () => run(kafka) }, plan)), kafkaWarmup };
+  if (warmupSeconds > 0) {
+    // Our brokers also run first, so that their logs are as old as Kafka's in the first round.
+    await runDelivery(ours, rate, (warmupSeconds / 10) * plan.scale);
+    await runDelivery(kafka, rate / 2, (warmupSeconds / 3) * plan.scale);
+    await runDelivery(kafka, rate, ((2 * warmupSeconds) / 3) * plan.scale);
+    await runDelivery(ours, rate, (warmupSeconds / 10) * plan.scale);
+  }
+  const { rounds } = await alternate({ ours: () => run(ours), kafka: () => run(kafka) }, plan);
+  // The rounds take longer than the warm-up, so they show best whether Kafka is still getting faster.
+  const speeds = rounds.map((round) => 1 / round.kafka!.p50Ms!);
+  const isCapped = plan.scale < 1 || isRising(speeds.slice(0, 3), speeds.slice(3));
+  return { rounds, kafkaWarmup: { seconds: warmupSeconds * plan.scale, isCapped } };
 }
 
 async function measureTransactions({ ours, kafka }: Clusters<SecureBrokers>, warmupSeconds: number, plan: Plan): Promise<CaseResult> {

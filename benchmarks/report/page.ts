@@ -1,6 +1,6 @@
 import { deliverySeconds, transactionShape } from '../end-to-end/loads.ts';
 import { loads, partitionCount } from '../load/loads.ts';
-import { formatMedian, formatNumber } from '../statistics.ts';
+import { formatMedian } from '../statistics.ts';
 import { type Chart, charts, chartWidth } from './charts.ts';
 import { type Metric, programNames, type Results, ratiosOf } from './results.ts';
 import { formatValues, type Row, rows, rowsWithFsync } from './rows.ts';
@@ -40,14 +40,14 @@ For transactions, ${transactionShape.producers} producers each commit ${transact
 ${table(...withPercentiles(rows.lightDelivery), ...withPercentiles(rows.busyDelivery), rows.transactions)}
 
 ## Produce
-All requests have \`acks=all\`. Rows with three replicas have three brokers, which share the cores and the disk. The disk then writes each byte three times.
+All requests have \`acks=all\`.
 
 - Small requests: ${loads.small.summary}.
 - Large requests: ${loads.large.summary}.
 - ${rows.lz4.label}: ${loads.lz4.summary}.
 - ${rows.partitions.label}: ${loads.partitions.summary}.
 
-${table(...[rows.small, rows.tls, rows.large, rows.lz4, rows.partitions, rows.replicatedLarge].flatMap((row) => withCpuTime(row)))}
+${table(...[rows.small, rows.tls, rows.large, rows.lz4, rows.partitions].flatMap((row) => withCpuTime(row)))}
 
 ### Latency
 One connection sends one small request at a time.
@@ -96,7 +96,7 @@ ${embedded('memory of the idle process, Node.js included', 'residentMb')}
 - **The load generator** sends prepared requests to ${partitionCount} partitions, and checks every error code. It needs ${formatValues(results, { name: 'small', metric: 'generatorCpuUs' }, 'ours')} of CPU time per small request.
 - **Rounds:** a round measures the programs in turn, and most cases have ${cases.small?.rounds.length}. Tables show the median and the range. A ratio is our value divided by Kafka's in the same round.
 - **CPU time** is that of all brokers, with all their threads.
-- **Limits:** the bare server is a \`node:net\` server that answers each request with a prepared response. The durable server first computes a checksum, and commits the requests to disk in groups. The disk's rate is that of appends, with an \`fdatasync\` after each 256 KiB.
+- **Limits:** the bare server is a \`node:net\` server that answers each request with a prepared response. The durable server first computes a checksum, and commits the requests to disk in groups.
 - **The page cache is flushed between runs,** so that Kafka's dirty pages do not delay our fsyncs. Kafka's numbers therefore exclude most of its disk writes.
 - **Warm-up:** our brokers run each load for a few seconds. Apache Kafka runs it for up to two minutes. ${describeWarmups(results)}
 ${failures.map((failure) => `- **Failed:** ${failure}\n`).join('')}
@@ -129,7 +129,7 @@ function comparisonTable(results: Results, shown: readonly Row[]): string {
 function describeWarmups({ cases }: Results): string {
   const capped = Object.values(rows).flatMap(({ label, name }) => {
     const warmup = cases[name]?.kafkaWarmup;
-    return warmup?.isCapped ? `\n  - ${label}: ${formatNumber(warmup.seconds)} s` : [];
+    return warmup?.isCapped ? `\n  - ${label}` : [];
   });
   return capped.length === 0
     ? 'Its speed had stopped rising in all cases.'

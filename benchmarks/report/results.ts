@@ -21,16 +21,7 @@ export type Metric = keyof LoadResult | 'p999Ms' | 'startMs' | 'residentMb' | 'w
 export type Sample = Readonly<Partial<Record<Metric, number>>>;
 export type Round = Partial<Record<Subject, Sample>>;
 
-export type CaseName =
-  | LoadName
-  | 'busyDelivery'
-  | 'lightDelivery'
-  | 'transactions'
-  | 'replicatedLarge'
-  | 'java'
-  | 'start'
-  | 'embedded'
-  | 'failover';
+export type CaseName = LoadName | 'busyDelivery' | 'lightDelivery' | 'transactions' | 'java' | 'start' | 'embedded' | 'failover';
 
 export interface Warmup {
   readonly seconds: number;

@@ -44,7 +44,6 @@ export const rows = {
   tls: { label: 'Small requests, TLS', name: 'tls', metric: 'rate' },
   lz4: { label: 'lz4 batches', name: 'lz4', metric: 'rate' },
   partitions: { label: '1,000 partitions', name: 'partitions', metric: 'mbPerSecond' },
-  replicatedLarge: { label: 'Large requests, three replicas', name: 'replicatedLarge', metric: 'mbPerSecond', limit: 'disk' },
   latency: { label: 'One request at a time, p50', name: 'single', metric: 'p50Ms', limit: 'floor' },
   java: { label: 'Java producer, records', name: 'java', metric: 'rate' },
   backlog: { label: 'Reading from the page cache', name: 'backlog', metric: 'mbPerSecond', limit: 'bare' },

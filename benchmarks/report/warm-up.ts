@@ -19,6 +19,10 @@ export async function warmUp(seconds: number, measureSpeed: (seconds: number) =>
   }
   const speeds: number[] = [];
   while (speeds.length < windowCount) speeds.push(await measureSpeed(seconds / windowCount));
-  const [earlier, recent] = [speeds.slice(comparedWindows, -comparedWindows), speeds.slice(-comparedWindows)];
-  return { seconds, isCapped: medianOf(recent) > noise * medianOf(earlier) || Math.min(...recent) > Math.max(...earlier) };
+  return { seconds, isCapped: isRising(speeds.slice(comparedWindows, -comparedWindows), speeds.slice(-comparedWindows)) };
+}
+
+/** Whether the recent speeds are higher than noise explains: by much, or all of them. */
+export function isRising(earlier: readonly number[], recent: readonly number[]): boolean {
+  return medianOf(recent) > noise * medianOf(earlier) || Math.min(...recent) > Math.max(...earlier);
 }

@@ -114,17 +114,17 @@ func (j job) transact(ctx context.Context) map[string]any {
 	for index := range j.Producers {
 		producer := j.connect(kgo.TransactionalID(fmt.Sprint(j.Topic, "-", index)))
 		defer producer.Close()
-		commit := func() {
+		commit := func(records int) {
 			check(producer.BeginTransaction())
-			check(producer.ProduceSync(ctx, j.probes(j.RecordsPerTransaction)...).FirstErr())
+			check(producer.ProduceSync(ctx, j.probes(records)...).FirstErr())
 			check(producer.EndTransaction(ctx, kgo.TryCommit))
 			commits.Add(1)
 		}
 		started.Go(func() {
-			commit()
+			commit(j.Partitions / 4) // This many records open the connections to all brokers.
 			ended.Go(func() {
 				for !isOver.Load() {
-					commit()
+					commit(j.RecordsPerTransaction)
 				}
 			})
 		})
