@@ -38,8 +38,6 @@ export interface SegmentOptions {
   config: Pick<LogConfig, 'segmentIndexBytes' | 'indexIntervalBytes'>;
   /** Wall clock time at which the segment was created. After a restart, the time at which its log file was last modified. */
   createdMs: number;
-  /** Random time that is subtracted from segment.ms (segment.jitter.ms), so that many segments are not rolled at the same time. */
-  rollJitterMs?: number;
 }
 
 /**
@@ -48,7 +46,8 @@ export interface SegmentOptions {
  */
 export class Segment implements ReadableSegment {
   readonly baseOffset: bigint;
-  readonly rollJitterMs: number;
+  /** Random time that is subtracted from segment.ms (segment.jitter.ms), so that many segments are not rolled at the same time. */
+  rollJitterMs: number | undefined;
   readonly offsetIndex: OffsetIndex;
   readonly timeIndex: TimeIndex;
   readonly damage = new DamagedRanges();
@@ -86,7 +85,7 @@ export class Segment implements ReadableSegment {
   #suffix = '';
 
   constructor(options: SegmentOptions) {
-    const { disk, directory, baseOffset, config, createdMs, rollJitterMs = 0 } = options;
+    const { disk, directory, baseOffset, config, createdMs } = options;
     this.#disk = disk;
     this.#directory = directory;
     this.#config = config;
@@ -94,7 +93,6 @@ export class Segment implements ReadableSegment {
     this.maxTimestampOffset = baseOffset;
     this.endOffset = baseOffset;
     this.createdMs = createdMs;
-    this.rollJitterMs = rollJitterMs;
     this.offsetIndex = new OffsetIndex(new IndexFile(offsetIndexEntryBytes, options, () => this.path('.index')), config.segmentIndexBytes);
     this.timeIndex = new TimeIndex(new IndexFile(timeIndexEntryBytes, options, () => this.path('.timeindex')), config.segmentIndexBytes);
   }

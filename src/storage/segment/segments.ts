@@ -327,7 +327,10 @@ export class Segments {
   /** Whether the active segment is older than segment.ms, compared with a record timestamp, or with the clock if its records have none. */
   isActiveExpired(timestamp: bigint, now: number): boolean {
     const { active } = this;
-    return active.size > 0 && active.age(timestamp, now) > segmentMsOf(this.config) - active.rollJitterMs;
+    const segmentMs = segmentMsOf(this.config);
+    const maxJitterMs = Math.min(this.config.segmentJitterMs, segmentMs);
+    active.rollJitterMs ??= maxJitterMs > 0 ? this.#host.random.below(maxJitterMs) : 0;
+    return active.size > 0 && active.age(timestamp, now) > segmentMs - active.rollJitterMs;
   }
 
   /**
@@ -584,9 +587,9 @@ export class Segments {
     return stampProducerSnapshot(snapshot, { topicId: this.#topicId, epoch: this.#epochBefore(offset) });
   }
 
-  #newSegment(baseOffset: bigint, createdMs = this.#host.clock.now(), rollJitterMs = 0): Segment {
+  #newSegment(baseOffset: bigint, createdMs = this.#host.clock.now()): Segment {
     const { disk, indexCache } = this.#host;
-    return new Segment({ disk, indexCache, directory: this.#directory, baseOffset, config: this.config, createdMs, rollJitterMs });
+    return new Segment({ disk, indexCache, directory: this.#directory, baseOffset, config: this.config, createdMs });
   }
 
   /**
@@ -594,8 +597,7 @@ export class Segments {
    * a crash could leave truncated records that are followed by new records
    */
   #createSegment(baseOffset: bigint, now: number, isFresh: boolean): Segment {
-    const { segmentJitterMs } = this.config;
-    const segment = this.#newSegment(baseOffset, now, segmentJitterMs > 0 ? this.#host.random.below(segmentJitterMs) : 0);
+    const segment = this.#newSegment(baseOffset, now);
     segment.create(isFresh ? freshSuffix : '');
     return segment;
   }
