@@ -10,14 +10,14 @@ import { maxPendingWriteBytes } from '../write-buffer-limit.ts';
 import { LargeWrites } from './large-writes.ts';
 import { toNetworkError } from './network-error.ts';
 import type { TlsServer } from './tls-server.ts';
-import { readDirectly, writeDirectly } from './tricks/direct-socket.ts';
-import { descriptorOf } from './tricks/libc.ts';
+import { plainDescriptorOf, readDirectly, writeDirectly } from './tricks/direct-socket.ts';
 import { clearTimeout, setTimeout } from './tricks/real-timers.ts';
 
 /** A connection that uses a Node socket. The socket must have been created with `allowHalfOpen`. */
 export class NodeConnection extends ConnectionEvents implements Connection {
   readonly remote: Address;
   readonly lookup: HostLookup | undefined;
+  readonly sendsFiles = true;
   hasCompletedTls = false;
   peerCertificate: PeerCertificate | undefined;
   /** After {@link startTls}, the TLS socket. */
@@ -67,10 +67,6 @@ export class NodeConnection extends ConnectionEvents implements Connection {
 
   get pendingFileBytes(): number {
     return this.#destroyed ? 0 : (this.#largeWrites?.waitingFileBytes ?? 0);
-  }
-
-  get sendsFiles(): boolean {
-    return !('encrypted' in this.#socket);
   }
 
   onData(handler: (bytes: Buffer) => void): void {
@@ -170,10 +166,9 @@ export class NodeConnection extends ConnectionEvents implements Connection {
     socket.uncork();
   };
 
-  readonly #sendFromFile = (file: FileRange, start: number, length: number): number => {
-    const descriptor = descriptorOf(this.#socket);
-    // Without a descriptor, the caller reads the file and sends the bytes with a normal write.
-    return descriptor === undefined ? 0 : file.sendTo(descriptor, start, length);
+  readonly #sendFromFile = (file: FileRange, start: number, length: number): number | undefined => {
+    const descriptor = plainDescriptorOf(this.#socket);
+    return descriptor === undefined ? undefined : file.sendTo(descriptor, start, length);
   };
 
   readonly #onFileError = (error: unknown): void => {

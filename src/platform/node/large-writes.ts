@@ -19,9 +19,9 @@ export interface PieceSocket {
   write(piece: readonly Uint8Array[], sent: Sent): void;
   /**
    * Copies bytes from a file to the socket, if it has no other bytes to send.
-   * @returns the number of copied bytes, which may be lower than `length`; 0 if the socket cannot take any
+   * @returns the number of copied bytes, which may be lower than `length`; undefined if the socket takes only buffers, as with TLS
    */
-  writeFromFile(file: FileRange, start: number, length: number): number;
+  writeFromFile(file: FileRange, start: number, length: number): number | undefined;
   /** Called when all bytes have been sent. */
   onFinished(): void;
   /** Called if a file cannot be read. The peer has received an incomplete message, so the connection must be closed. */
@@ -120,6 +120,12 @@ export class LargeWrites {
         return;
       }
       const sent = this.#socket.writeFromFile(file, start, length);
+      if (sent === undefined) {
+        const piece = file.readNow(start, length);
+        this.#countFileBytes(file, length);
+        this.#socket.write([piece], this.#onSent);
+        return;
+      }
       if (sent === length) {
         this.#countFileBytes(file, sent);
         this.#onSent();

@@ -53,7 +53,8 @@ export function writeDirectly(socket: Socket, bytes: Uint8Array): Uint8Array[] |
   }
 }
 
-function plainDescriptorOf(socket: Socket): number | undefined {
+/** Returns no descriptor for TLS, because a write to it would bypass the encryption. */
+export function plainDescriptorOf(socket: Socket): number | undefined {
   return !isNode || socket.connecting || 'encrypted' in socket ? undefined : descriptorOf(socket);
 }
 
