@@ -2,6 +2,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliCompressSync } from 'node:zlib';
 import { build, type InlineConfig, normalizePath, type Plugin, type Rolldown } from 'vite';
+import { readWasmCode } from '#platform/node/wasm-code.ts';
 import { buildConsole } from './build-console.ts';
 import { cannotBeBundled } from './cannot-be-bundled.ts';
 
@@ -38,8 +39,10 @@ const lazyModules: readonly { from: string; to: string }[] = [
   { from: `createRequire(import.meta.url)('pino')`, to: `require('pino')` },
   { from: `createRequire(import.meta.url)('re2js')`, to: `require('re2js')` },
   { from: `createRequire(import.meta.url)('protobufjs/minimal.js')`, to: `require('protobufjs/minimal.js')` },
-  // Use the variant of wasm-utils that has its WebAssembly code in the JavaScript file.
-  { from: `createRequire(import.meta.url)('@platformatic/wasm-utils')`, to: `require('@platformatic/wasm-utils/bundled')` },
+  {
+    from: `readFileSync(join(createRequire(import.meta.url).resolve('@platformatic/wasm-utils'), '..', 'native.wasm'))`,
+    to: `Buffer.from(require('@platformatic/wasm-utils').code, 'base64')`,
+  },
   { from: `createRequire(import.meta.url)('../../package.json')`, to: JSON.stringify({ version: packageJson.version }) },
 ];
 
@@ -49,6 +52,8 @@ const unusedSchemas = `module.exports = () => () => { throw new Error('the bundl
 const reducedFiles: Readonly<Record<string, string>> = {
   // Only the PKCS12 reader of node-forge is used, not TLS, SSH and the rest.
   'node-forge/lib/index.js': `require('./md.all'); require('./pkcs12'); module.exports = require('./forge');`,
+  // Only the WebAssembly code is used. It takes the place of the package's wrapper, so that the list of licenses has the package.
+  '@platformatic/wasm-utils/dist/index.js': `export const code = '${readWasmCode().toString('base64')}';`,
   // Routes check their input themselves.
   '@fastify/ajv-compiler/index.js': unusedSchemas,
   '@fastify/fast-json-stringify-compiler/index.js': unusedSchemas,

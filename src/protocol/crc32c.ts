@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module';
-import { wasmUtils } from './wasm.ts';
+import { wasmCrc32c } from './wasm.ts';
 
 type ChecksumFunction = (bytes: Uint8Array) => number;
 
@@ -28,7 +28,7 @@ export function crc32c(bytes: Uint8Array, from = 0, to = bytes.length): number {
  * large batch is not delayed.
  */
 export function loadCrc32c(): ChecksumFunction {
-  nativeChecksum ??= loadNativeCrc32c() ?? wasmUtils().crc32c;
+  nativeChecksum ??= loadNativeCrc32c() ?? wasmCrc32c;
   return nativeChecksum;
 }
 

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { wasmUtils } from '../wasm.ts';
-import { copyBytes, copyWithinOutput, copyWords, maxOverrun, maxWordCopy } from './copy.ts';
+import { runCodec } from '../wasm.ts';
 import { MalformedDataError } from './failures.ts';
 import { type Chunks, type DecoderOutput, type Format, noBytes } from './format.ts';
 import { Xxhash32, xxhash32 } from './xxhash32.ts';
@@ -16,16 +15,13 @@ const hasContentSize = 0x08;
 const contentChecksum = 0x04;
 const needsDictionary = 0x01;
 
-/** Frame header that the encoder writes: version 1, independent blocks of up to 64 KiB, no checksums, no content size. */
-const frameHeader = buildFrameHeader();
 const blockSize = 64 * 1024;
+/** Frame header that the encoder writes: version 1, independent blocks of up to 64 KiB, no checksums, no content size. */
+const frameHeader = buildFrameHeader(independentBlocks, blockSize);
 const endMark = Buffer.alloc(4);
 
 /** A match refers to at most this much earlier output. */
 const windowBytes = 64 * 1024;
-
-/** The maximum compression ratio of LZ4. It limits the size of the output buffer, even if the frame header declares a larger size. */
-const maxCompressionRatio = 255;
 
 export const lz4: Format = {
   /** Accepts one or more frames with independent or linked blocks of any size, and verifies their checksums. Rejects frames that need a dictionary. */
@@ -54,7 +50,7 @@ export const lz4: Format = {
 
 /** The WebAssembly module creates only complete frames. So this compresses a block to its own frame, and returns only the block in it. */
 function compressBlock(block: Buffer): Buffer {
-  const frame = wasmUtils().lz4Compress(block);
+  const frame = runCodec('lz4_compress', [block], (output) => Buffer.from(output))!;
   const size = frame.readUInt32LE(frameHeader.length) & ~uncompressedBit;
   assert.equal(frame.length, frameHeader.length + 4 + size + endMark.length, 'the LZ4 compressor must create one block per 64 KiB');
   return frame.subarray(frameHeader.length, frame.length - endMark.length);
@@ -131,15 +127,34 @@ class Lz4FrameDecoder {
       this.#written = windowBytes;
     }
     const start = this.#written;
-    const limit = start + Math.min(maxBlockSize, size * maxCompressionRatio);
-    const output = this.#output.buffer(limit, start);
-    const end =
-      word >= uncompressedBit
-        ? start + this.#bytes.copy(output, start, from, from + size)
-        : decompressBlock(this.#bytes, from, from + size, output, start, limit);
-    if (end === undefined) throw new MalformedDataError('lz4', 'a decompressed LZ4 block is larger than the maximum block size');
-    this.#written = end;
-    return output.subarray(start, end);
+    if (word >= uncompressedBit) this.#written += this.#bytes.copy(this.#output.buffer(start + size, start), start, from, from + size);
+    else this.#written += this.#decompressBlock(from, from + size, maxBlockSize);
+    return this.#output.buffer(0).subarray(start, this.#written);
+  }
+
+  /**
+   * Appends a block to the output, and returns its size there. The library takes only frames, so the block gets its own frame, whose header
+   * bounds the output. The earlier output to which a linked block refers precedes it as an uncompressed block.
+   */
+  #decompressBlock(from: number, to: number, maxBlockSize: number): number {
+    const start = this.#written;
+    // Measuring is slow. But the library clears a buffer of the declared size, and Go clients declare 4 MiB.
+    const isUsual = maxBlockSize === blockSize && start === 0;
+    const { size, earlierBytes } = isUsual ? { size: blockSize, earlierBytes: 0 } : measureBlock(this.#bytes, from, to);
+    if (size > maxBlockSize) throw new MalformedDataError('lz4', 'a decompressed LZ4 block is larger than the maximum block size');
+    if (earlierBytes > start)
+      throw new MalformedDataError('lz4', 'a match in an LZ4 block refers to data before the start of the frame or block');
+    const output = this.#output.buffer(start + size, start);
+    const blockBytes = Math.max(size, to - from);
+    const header =
+      blockBytes <= blockSize && earlierBytes === 0
+        ? frameHeader
+        : buildFrameHeader(earlierBytes === 0 ? independentBlocks : 0, blockBytes);
+    const earlier = earlierBytes === 0 ? [] : uncompressedBlockOf(output.subarray(start - earlierBytes, start));
+    const frame = [header, ...earlier, this.#bytes.subarray(from - 4, to), endMark];
+    const written = runCodec('lz4_decompress', frame, (content) => content.copy(output, start, earlierBytes));
+    if (written === undefined) throw new MalformedDataError('lz4', 'an LZ4 block is invalid, or larger than the maximum block size');
+    return written;
   }
 
   #uint32(description: string): number {
@@ -155,71 +170,42 @@ class Lz4FrameDecoder {
   }
 }
 
-/**
- * Decompresses one LZ4 block to `output` at `written`. Returns the end position in `output`; undefined if it would exceed `limit`.
- * Matches may refer to all earlier bytes of `output`.
- */
-function decompressBlock(
-  bytes: Uint8Array,
-  from: number,
-  to: number,
-  output: Uint8Array,
-  written: number,
-  limit: number,
-): number | undefined {
-  const source = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const target = new DataView(output.buffer, output.byteOffset, output.byteLength);
-  const lastSource = bytes.length - maxWordCopy - maxOverrun;
-  const lastTarget = output.length - maxWordCopy - maxOverrun;
-  let at = from;
-  for (;;) {
-    if (at >= to) throw new MalformedDataError('lz4', 'an LZ4 block is truncated');
+/** Returns the decompressed size of a block, and how far its matches reach before its start. */
+function measureBlock(bytes: Uint8Array, from: number, to: number): { size: number; earlierBytes: number } {
+  let [size, earlierBytes] = [0, 0];
+  for (let at = from; at < to; ) {
     const token = bytes[at++]!;
     let literals = token >>> 4;
-    if (literals === 15) {
-      let byte: number;
-      do {
-        if (at >= to) throw new MalformedDataError('lz4', 'an LZ4 block is truncated');
-        literals += byte = bytes[at++]!;
-      } while (byte === 255);
-    }
-    if (literals > to - at) throw new MalformedDataError('lz4', 'the literals in an LZ4 block are longer than the block');
-    if (literals > limit - written) return undefined;
-    if (literals <= maxWordCopy && at <= lastSource && written <= lastTarget) copyWords(source, at, target, written, literals);
-    else copyBytes(bytes, at, output, written, literals);
+    for (let continues = literals === 15; continues && at < to; continues = bytes[at++] === 255) literals += bytes[at]!;
     at += literals;
-    written += literals;
-    if (at === to) return written; // the last sequence of a block has only literals
-
-    if (to - at < 2) throw new MalformedDataError('lz4', 'an LZ4 block is truncated');
+    size += literals;
+    if (at === to) return { size, earlierBytes }; // the last sequence of a block has only literals
+    if (at + 2 > to) break;
     const distance = bytes[at]! | (bytes[at + 1]! << 8);
+    if (distance - size > earlierBytes) earlierBytes = distance - size;
     at += 2;
-    if (distance === 0 || distance > written)
-      throw new MalformedDataError('lz4', 'a match in an LZ4 block refers to data before the start of the frame or block');
-    let length = (token & 15) + 4;
-    if (length === 19) {
-      let byte: number;
-      do {
-        if (at >= to) throw new MalformedDataError('lz4', 'an LZ4 block is truncated');
-        length += byte = bytes[at++]!;
-      } while (byte === 255);
-    }
-    if (length > limit - written) return undefined;
-    if (length <= maxWordCopy && distance >= 4 && written <= lastTarget) copyWords(target, written - distance, target, written, length);
-    else copyWithinOutput(output, written, distance, length);
-    written += length;
+    size += (token & 15) + 4;
+    for (let continues = (token & 15) === 15; continues && at < to; continues = bytes[at++] === 255) size += bytes[at]!;
   }
+  throw new MalformedDataError('lz4', 'an LZ4 block is truncated');
+}
+
+function uncompressedBlockOf(content: Buffer): Buffer[] {
+  const size = Buffer.allocUnsafe(4);
+  size.writeUInt32LE(uncompressedBit + content.length);
+  return [size, content];
 }
 
 function headerChecksum(bytes: Uint8Array, from: number, to: number): number {
   return (xxhash32(bytes, from, to) >>> 8) & 0xff;
 }
 
-function buildFrameHeader(): Buffer {
+/** Declares the smallest block size that holds `blockBytes`: 64 KiB, 256 KiB, 1 MiB or 4 MiB. */
+function buildFrameHeader(flags: number, blockBytes: number): Buffer {
   const header = Buffer.alloc(7);
   header.writeUInt32LE(frameMagic);
-  header[4] = 0x40 | independentBlocks;
-  header[5] = 0x40; // 64 KiB
+  header[4] = 0x40 | flags;
+  header[5] = Math.max(4, Math.ceil((Math.log2(blockBytes) - 8) / 2)) << 4;
   header[6] = headerChecksum(header, 4, 6);
   return header;
 }

@@ -1,5 +1,4 @@
-import { wasmUtils } from '../wasm.ts';
-import { copyBytes, copyWithinOutput, copyWords, maxOverrun, maxWordCopy } from './copy.ts';
+import { runCodec } from '../wasm.ts';
 import { MalformedDataError } from './failures.ts';
 import { type Chunks, chunkBytes, type DecoderOutput, type Format, noBytes } from './format.ts';
 
@@ -18,6 +17,9 @@ const blockSize = 32 * 1024;
  * memory is allocated.
  */
 const maxCompressionRatio = 22;
+
+/** The library cannot pause within a block. Only raw blocks above the default batch size of clients exceed this. */
+const maxLibraryBytes = 1024 * 1024;
 
 export const snappy: Format = {
   decompress: (bytes, output) =>
@@ -38,7 +40,7 @@ export const snappy: Format = {
 
 /** Returns the length field and the content of a block in a stream. */
 function compressBlock(block: Buffer): Buffer[] {
-  const compressed = wasmUtils().snappyCompress(block);
+  const compressed = runCodec('snappy_compress', [block], (output) => Buffer.from(output))!;
   const length = Buffer.allocUnsafe(4);
   length.writeInt32BE(compressed.length);
   return [length, compressed];
@@ -79,6 +81,12 @@ function* decompressBlock(bytes: Buffer, from: number, to: number, output: Decod
   if (size > (to - at) * maxCompressionRatio)
     throw new MalformedDataError('snappy', `a snappy block of ${to - at} bytes cannot decompress to ${size} bytes`);
   const buffer = output.buffer(size);
+  if (size > 0 && Math.max(size, to - from) <= maxLibraryBytes) {
+    if (runCodec('snappy_decompress', [bytes.subarray(from, to)], (content) => content.copy(buffer)) !== size)
+      throw new MalformedDataError('snappy', `a snappy block does not decompress to its content length of ${size} bytes`);
+    yield buffer.subarray(0, size);
+    return;
+  }
   const progress = { at, written: 0 };
   do {
     const start = progress.written;
@@ -90,7 +98,7 @@ function* decompressBlock(bytes: Buffer, from: number, to: number, output: Decod
 }
 
 /**
- * Decompresses the next chunk of a raw snappy block: a sequence of literals and of copies of earlier output. The low two bits of the first
+ * Decompresses the next chunk of a large block: a sequence of literals and of copies of earlier output. The low two bits of the first
  * byte of each literal or copy are its type.
  */
 function decompressElements(
@@ -100,10 +108,6 @@ function decompressElements(
   size: number,
   progress: { at: number; written: number },
 ): void {
-  const source = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const target = new DataView(output.buffer, output.byteOffset, output.byteLength);
-  const lastSource = bytes.length - maxWordCopy - maxOverrun;
-  const lastTarget = output.length - maxWordCopy - maxOverrun;
   let { at, written } = progress;
   const chunkEnd = written + chunkBytes;
   while (at < to && written < chunkEnd) {
@@ -121,8 +125,8 @@ function decompressElements(
       length += 1;
       if (length > to - at || length > size - written)
         throw new MalformedDataError('snappy', 'a literal in a snappy block exceeds the content length of the block');
-      if (length <= maxWordCopy && at <= lastSource && written <= lastTarget) copyWords(source, at, target, written, length);
-      else copyBytes(bytes, at, output, written, length);
+      if (length > 60) output.set(bytes.subarray(at, at + length), written);
+      else for (let index = 0; index < length; index++) output[written + index] = bytes[at + index]!;
       at += length;
     } else {
       const width = (tag & 3) === 3 ? 4 : tag & 3;
@@ -141,8 +145,7 @@ function decompressElements(
         throw new MalformedDataError('snappy', 'a copy in a snappy block refers to data before the start of the block');
       if (length > size - written)
         throw new MalformedDataError('snappy', 'a copy in a snappy block exceeds the content length of the block');
-      if (length <= maxWordCopy && distance >= 4 && written <= lastTarget) copyWords(target, written - distance, target, written, length);
-      else copyWithinOutput(output, written, distance, length);
+      for (let index = written; index < written + length; index++) output[index] = output[index - distance]!;
     }
     written += length;
   }

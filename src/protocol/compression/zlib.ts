@@ -28,14 +28,15 @@ const zstdEncoderBytes = 12 * 1024 * 1024;
 export const gzip: Format = {
   /** Accepts concatenated members, because zlib joins their content. */
   *decompress(bytes, output) {
-    const engine = new Engine('gzip', zlib.createGunzip(streamOptions));
+    const engine = Engine.decoder('gzip');
     try {
       for (let at = 0, isLast = false; !isLast; at += blockBytes) {
         isLast = at + blockBytes >= bytes.length;
         const flush = isLast ? zlib.constants.Z_FINISH : zlib.constants.Z_NO_FLUSH;
         // zlib stops at zeros after a member.
-        if ((yield* engine.write(bytes.subarray(at, at + blockBytes), flush, output.buffer(chunkBytes))) > 0) return;
+        if ((yield* engine.write(bytes.subarray(at, at + blockBytes), flush, output.buffer(chunkBytes))) > 0) break;
       }
+      engine.hasEnded = true;
     } finally {
       engine.close();
     }
@@ -83,7 +84,7 @@ function* decompressZstdFrame(bytes: Buffer, start: number, output: DecoderOutpu
   const dictionaryIdBytes = (1 << (flags & 3)) >> 1;
   const contentSizeBytes = flags >> 6 > 0 ? 1 << (flags >> 6) : flags & singleSegment ? 1 : 0;
   let end = start + (flags & singleSegment ? 5 : 6) + dictionaryIdBytes + contentSizeBytes;
-  const engine = new Engine('zstd', zlib.createZstdDecompress(streamOptions));
+  const engine = Engine.decoder('zstd');
   try {
     for (let from = start, isLast = false; !isLast; from = end) {
       const header = readUint(bytes, end, 3);
@@ -91,6 +92,7 @@ function* decompressZstdFrame(bytes: Buffer, start: number, output: DecoderOutpu
       end += 3 + (((header >> 1) & 3) === runLengthBlock ? 1 : header >> 3) + (isLast && flags & hasChecksum ? 4 : 0);
       yield* engine.write(bytes.subarray(from, end), zlib.constants.ZSTD_e_continue, output.buffer(chunkBytes));
     }
+    engine.hasEnded = end <= bytes.length;
     return end;
   } finally {
     engine.close();
@@ -136,13 +138,24 @@ interface StreamInternals {
  * thread pool would slow down small batches, and a simulation could not be repeated.
  */
 class Engine {
+  /** A decoder of each codec that has ended. Creating one takes longer than decoding a small batch. */
+  static readonly #spares: Record<string, Engine | undefined> = {};
+  /** Set this when a decoder has read its data completely, without an error. Only such a decoder is used again. */
+  hasEnded = false;
+  #outputBytes = 0;
   readonly #codec: string;
-  readonly #stream: zlib.Gzip & StreamInternals;
+  readonly #stream: zlib.Gzip & zlib.ZlibReset & StreamInternals;
 
   constructor(codec: string, stream: zlib.Gzip | zlib.Gunzip | zlib.ZstdCompress | zlib.ZstdDecompress) {
     this.#codec = codec;
-    this.#stream = stream as zlib.Gzip & StreamInternals;
+    this.#stream = stream as zlib.Gzip & zlib.ZlibReset & StreamInternals;
     stream.on('error', ignore);
+  }
+
+  static decoder(codec: 'gzip' | 'zstd'): Engine {
+    const spare = Engine.#spares[codec];
+    Engine.#spares[codec] = undefined;
+    return spare ?? new Engine(codec, codec === 'gzip' ? zlib.createGunzip(streamOptions) : zlib.createZstdDecompress(streamOptions));
   }
 
   /** Yields the output for some input, as `Chunks`. Returns the number of input bytes that zlib has not used. */
@@ -153,13 +166,23 @@ class Engine {
       if (stream.errored) throw new MalformedDataError(this.#codec, stream.errored.message, { cause: stream.errored });
       const room = stream._writeState[0]!;
       unread = stream._writeState[1]!;
+      this.#outputBytes += output.length - room;
       yield output.subarray(0, output.length - room);
       if (room > 0) return unread;
     }
   }
 
   close(): void {
-    this.#stream._handle?.close();
+    // After more output, the window would hold memory that no budget counts.
+    if (!this.hasEnded || this.#outputBytes > chunkBytes || Engine.#spares[this.#codec] !== undefined) {
+      this.#stream._handle?.close();
+      return;
+    }
+    // zstd starts each frame with a fresh state, and its reset would create a new decoder.
+    if (this.#codec === 'gzip') this.#stream.reset();
+    this.hasEnded = false;
+    this.#outputBytes = 0;
+    Engine.#spares[this.#codec] = this;
   }
 }
 
