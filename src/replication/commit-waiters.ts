@@ -39,7 +39,8 @@ export class CommitWaiters {
       if (waiter.offset < highWatermark) waiter.resolve();
       else waiters[kept++] = waiter;
     }
-    waiters.length = kept;
+    // Setting the length would free the storage of the array, and the next batch would allocate it again.
+    while (waiters.length > kept) waiters.pop();
   }
 
   /** Rejects requests whose deadline has passed. Their records stay in the log and may be committed later. */

@@ -77,8 +77,6 @@ interface Append {
   readonly records: Buffer | null;
   readonly response: PartitionResponse;
   partition: Partition | undefined;
-  /** The response waits for it. */
-  committed: Promise<void> | undefined;
 }
 
 type Response = HandlerResult<typeof produce>;
@@ -90,6 +88,9 @@ class Appends implements BatchSource, SchemaCheckSource {
   readonly #dependencies: ProduceDependencies;
   readonly #responses: { name: string; topicId: string; partitionResponses: PartitionResponse[] }[];
   readonly #appends: Append[] = [];
+  /** The number of batches that are not committed yet, and the response that waits for them. */
+  #uncommitted = 0;
+  #waiting: PromiseWithResolvers<Response> | undefined;
   #hasFailure = false;
   #listedRecords = 0;
   #validationStartedAt: number | undefined;
@@ -103,7 +104,7 @@ class Appends implements BatchSource, SchemaCheckSource {
       topicId: topic.topicId,
       partitionResponses: topic.partitionData.map(({ index, records }) => {
         const response: PartitionResponse = { index, errorCode: 'NONE', baseOffset: -1n, logAppendTimeMs: -1n, logStartOffset: -1n };
-        this.#appends.push({ topic, records, response, partition: undefined, committed: undefined });
+        this.#appends.push({ topic, records, response, partition: undefined });
         return response;
       }),
     }));
@@ -125,8 +126,6 @@ class Appends implements BatchSource, SchemaCheckSource {
       const append = this.#appends[at]!;
       const steps = this.#start(append);
       if (steps !== undefined) yield* steps;
-      // The commit may fail while the next batches wait for their turn.
-      append.committed = append.committed?.catch((error: unknown) => this.#fail(append, error));
     }
   }
 
@@ -157,17 +156,27 @@ class Appends implements BatchSource, SchemaCheckSource {
   }
 
   #respondWhenCommitted(): Response | Promise<Response> {
-    const appends = this.#appends;
-    const committed = appends.length === 1 ? appends[0]!.committed : allOf(appends);
-    if (committed === undefined) return this.#respond();
-    return committed.then(
-      () => this.#respond(),
-      (error: unknown) => {
-        this.#fail(appends[0]!, error);
-        return this.#respond();
-      },
-    );
+    if (this.#uncommitted === 0) return this.#respond();
+    return this.#allCommitted().promise;
   }
+
+  #allCommitted(): PromiseWithResolvers<Response> {
+    return (this.#waiting ??= Promise.withResolvers());
+  }
+
+  #waitFor(append: Append, committed: Promise<void> | undefined): void {
+    if (committed === undefined) return;
+    this.#uncommitted++;
+    committed.then(this.#countCommit, (error: unknown) => {
+      if (error instanceof AssertionError) return this.#allCommitted().reject(error);
+      this.#fail(append, error);
+      this.#countCommit();
+    });
+  }
+
+  readonly #countCommit = (): void => {
+    if (--this.#uncommitted === 0) this.#waiting?.resolve(this.#respond());
+  };
 
   get apiVersion(): number {
     return this.#context.apiVersion;
@@ -212,11 +221,15 @@ class Appends implements BatchSource, SchemaCheckSource {
     checkLogin(this.#context);
     if (batch.isTransactional) {
       const verification = buildVerification(partition.topic, partition.index, batch, this.#request, this.#context, this.#dependencies);
-      append.committed = andThen(partition.appendTransactional(batch, acks, timeoutMs, verification), (result) => report(result, response));
+      const appended = partition.appendTransactional(batch, acks, timeoutMs, verification);
+      this.#waitFor(
+        append,
+        andThen(appended, (result) => report(result, response)),
+      );
       return;
     }
     if (batch.baseOffset !== 0n) checkCondition(partition, batch);
-    append.committed = report(partition.append(batch, acks, timeoutMs), response);
+    this.#waitFor(append, report(partition.append(batch, acks, timeoutMs), response));
   }
 
   /** Puts an error into the response. The base offset stays, as in Kafka, because an appended batch may still be committed later. */
@@ -265,12 +278,6 @@ class Appends implements BatchSource, SchemaCheckSource {
     }
     return nodeEndpointsOf(leaderIds, this.#dependencies);
   }
-}
-
-/** Resolves when all appends are committed or have failed; undefined if none waits. Rejects only for a failed assertion. */
-function allOf(appends: readonly Append[]): Promise<unknown> | undefined {
-  const commits = appends.filter(({ committed }) => committed !== undefined).map(({ committed }) => committed);
-  return commits.length === 0 ? undefined : Promise.all(commits);
 }
 
 /** Puts the offsets of an append into the response. Returns the promise that the response must wait for. */

@@ -14,6 +14,6 @@ export function readInt64(bytes: Buffer, at: number): bigint {
 export function writeInt64(bytes: Buffer, at: number, value: bigint): void {
   scratch.setBigInt64(0, value);
   if (scratch.getBigInt64(0) !== value) throw new RangeError(`the value ${value} is out of range for the type int64`);
-  bytes.writeInt32BE(scratch.getInt32(0), at);
-  bytes.writeInt32BE(scratch.getInt32(4), at + 4);
+  if (at < 0 || at + 8 > bytes.length) throw new RangeError(`position ${at} is outside the buffer`);
+  for (let index = 0; index < 8; index++) bytes[at + index] = scratch.getUint8(index);
 }

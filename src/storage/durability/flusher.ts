@@ -41,7 +41,7 @@ export interface FlushListener {
  */
 export class Flusher {
   readonly options: FlusherOptions;
-  /** The logs for which a caller or a listener waits. */
+  /** The logs for which a caller or a listener may wait. Idle logs stay, because changing the set for each batch is slow. */
   readonly waitingLogs = new Set<LogFlusher>();
   readonly #syncs: Semaphore;
   #failure: KafkaError | undefined;
@@ -114,6 +114,7 @@ export class LogFlusher implements JournaledLog {
   #runningSync: Pending | undefined;
   #nextSync: Pending | undefined;
   #isClosed = false;
+  #isListed = false;
 
   constructor(flusher: Flusher, { name, topicId, partition, segments, syncedOffset, isStrict }: LogFlusherOptions) {
     const { journal, maxJournalAppendBytes } = flusher.options;
@@ -294,8 +295,9 @@ export class LogFlusher implements JournaledLog {
       this.#sync = 'queued';
       flusher.enqueue(this, this.#isStrict);
     }
-    if (isWanted || this.#sync !== 'idle') flusher.waitingLogs.add(this);
-    else flusher.waitingLogs.delete(this);
+    const mayWait = !this.#isClosed || isWanted || this.#sync !== 'idle';
+    if (mayWait !== this.#isListed) flusher.waitingLogs[mayWait ? 'add' : 'delete'](this);
+    this.#isListed = mayWait;
   }
 
   #rejectFlushes(error: KafkaError): void {
