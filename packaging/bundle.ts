@@ -235,15 +235,15 @@ function includeThreadProgram(): Plugin {
         root,
         logLevel: 'warn',
         ssr: { noExternal: true, external: [] },
-        plugins: [omitOptionalPackages(), inlineLazyModules(new Set())],
+        plugins: [omitOptionalPackages(), omitUnusedCode(new Set()), inlineLazyModules(new Set())],
         build: {
           ssr: moduleId('src/client/thread/thread-program.ts'),
           write: false,
           target: 'node22',
           minify: true,
           rolldownOptions: {
-            platform: 'node', // Only compression needs WebAssembly, and the thread never compresses.
-            external: [optionalPackages, /^@platformatic/],
+            platform: 'node',
+            external: [optionalPackages],
             output: { format: 'cjs', codeSplitting: false },
           },
         },

@@ -1,11 +1,12 @@
 /**
  * Runs the WebAssembly module of @platformatic/wasm-utils: lz4_flex, snap and CRC-32C. The package's own wrapper has a single instance, which
- * loses memory with each malformed input. So this file creates the instances, and replaces one that has failed.
+ * loses memory with each malformed input. So this file creates the instances, and replaces one that has lost too much.
  */
 import { readWasmCode } from '#platform/node/wasm-code.ts';
 
+type BlockCodec = 'lz4' | 'snappy';
 /** A codec returns the address of its output in the upper 32 bits, and the length in the lower ones. */
-type CodecName = `${'lz4' | 'snappy'}_${'compress' | 'decompress'}`;
+type CodecName = `${BlockCodec}_${'compress' | 'decompress'}`;
 
 interface Instance extends Record<CodecName, (address: number, length: number) => bigint> {
   readonly memory: { readonly buffer: ArrayBuffer };
@@ -16,31 +17,39 @@ interface Instance extends Record<CodecName, (address: number, length: number) =
 
 /** Node's types lack this global. */
 declare const WebAssembly: {
+  RuntimeError: new () => Error;
   Module: new (code: Uint8Array) => object;
   Instance: new (module: object) => { readonly exports: Instance };
-  RuntimeError: new () => Error;
 };
 
+/** An instance is replaced after this many malformed inputs, or earlier at this size. Creating one takes milliseconds. */
+const maxFailures = 64;
+const maxBytesAfterFailure = 16 * 1024 * 1024;
+
 let compiled: object | undefined;
-let idle: Instance | undefined;
+let current: Instance | undefined;
+let failures = 0;
+/** False if no instance could be created, as under `ulimit -v`. Each attempt would block for a second. */
+let isAvailable = 'WebAssembly' in globalThis;
+
+/** Compresses bytes, which must not be empty, to a raw snappy block or an LZ4 frame. */
+export function wasmCompress(codec: BlockCodec, bytes: Uint8Array): Buffer {
+  return runCodec(`${codec}_compress`, [bytes], (output) => Buffer.from(output));
+}
 
 /**
- * Runs a codec on the joined parts, which must not be empty. The caller must bound the output first, because the memory never shrinks.
- * @param copy gets the output, which is valid only during the call
- * @returns undefined if the input is malformed
+ * Decompresses the joined parts into `target`. The caller must bound the output first, because the module has no limit.
+ * @returns the size of the output; undefined if the input is malformed, or if this process cannot run WebAssembly
  */
-export function runCodec<Result>(name: CodecName, parts: readonly Uint8Array[], copy: (output: Buffer) => Result): Result | undefined {
+export function wasmDecompress(codec: BlockCodec, parts: readonly Uint8Array[], target: Buffer): number | undefined {
+  if (!isAvailable) return undefined;
   try {
-    return withInput(parts, (instance, address, length) => {
-      const output = instance[name](address, length);
-      const [outputAddress, outputLength] = [Number(output >> 32n), Number(BigInt.asUintN(32, output))];
-      const result = copy(Buffer.from(instance.memory.buffer, outputAddress, outputLength));
-      if (outputLength > 0) instance.dealloc(outputAddress, outputLength);
-      return result;
-    });
+    return runCodec(`${codec}_decompress`, parts, (output) => output.copy(target));
   } catch (error) {
-    if (error instanceof WebAssembly.RuntimeError) return undefined;
-    throw error;
+    if (current === undefined && (error as Error).name === 'RangeError') isAvailable = false;
+    else if (!(error instanceof WebAssembly.RuntimeError)) throw error;
+    else if (++failures % maxFailures === 0 || wasmMemoryBytes() > maxBytesAfterFailure) current = undefined;
+    return undefined;
   }
 }
 
@@ -49,11 +58,25 @@ export function wasmCrc32c(bytes: Uint8Array): number {
   return withInput([bytes], (instance, address, length) => instance.crc32c(address, length) >>> 0);
 }
 
-/** Keeps the instance only if `run` returns. */
+/** The memory of the current instance, which never shrinks. */
+export function wasmMemoryBytes(): number {
+  return current?.memory.buffer.byteLength ?? 0;
+}
+
+/** @param copy gets the output, which is valid only during the call */
+function runCodec<Result>(name: CodecName, parts: readonly Uint8Array[], copy: (output: Buffer) => Result): Result {
+  return withInput(parts, (instance, address, length) => {
+    const output = instance[name](address, length);
+    const [outputAddress, outputLength] = [Number(output >> 32n), Number(BigInt.asUintN(32, output))];
+    const result = copy(Buffer.from(instance.memory.buffer, outputAddress, outputLength));
+    if (outputLength > 0) instance.dealloc(outputAddress, outputLength);
+    return result;
+  });
+}
+
 function withInput<Result>(parts: readonly Uint8Array[], run: (instance: Instance, address: number, length: number) => Result): Result {
   compiled ??= new WebAssembly.Module(readWasmCode());
-  const instance = idle ?? new WebAssembly.Instance(compiled).exports;
-  idle = undefined;
+  const instance = (current ??= new WebAssembly.Instance(compiled).exports);
   const length = parts.reduce((sum, part) => sum + part.length, 0);
   const address = instance.alloc(length);
   const memory = new Uint8Array(instance.memory.buffer);
@@ -64,6 +87,5 @@ function withInput<Result>(parts: readonly Uint8Array[], run: (instance: Instanc
   }
   const result = run(instance, address, length);
   instance.dealloc(address, length);
-  idle = instance;
   return result;
 }

@@ -294,3 +294,22 @@ test('after its TLS handshake, a client may wait before its first request, and t
   expect(lines).toEqual([]);
   await expect.poll(() => socket.bytesRead).toBe(2_000_004);
 });
+
+test('a part of a file is encrypted, and never copied to the socket', async () => {
+  const content = Buffer.from(Uint32Array.from({ length: 200_000 }, (_, index) => index).buffer);
+  const readNow = (start: number, length: number) => content.subarray(start, start + length);
+  const file = {
+    length: content.length,
+    open() {},
+    close() {},
+    isInPageCache: () => true,
+    readNow,
+    read: () => expect.unreachable(),
+    sendTo: () => expect.unreachable(),
+  };
+  const { port } = await startServer({}, { onRequest: () => [Buffer.alloc(4), file] });
+
+  const response = await exchange(port, {}, content.length);
+
+  expect(response.subarray(-content.length).equals(content)).toBe(true);
+});

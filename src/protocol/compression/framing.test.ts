@@ -2,6 +2,7 @@ import { lz4Compress, lz4Decompress, snappyCompress, snappyDecompress } from '@p
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decompress } from '../testing.ts';
+import { wasmMemoryBytes } from '../wasm.ts';
 import { compress } from './compressor.ts';
 import { xxhash32 } from './xxhash32.ts';
 
@@ -167,7 +168,7 @@ test.each([
   { problem: 'an unknown version', frame: lz4Frame(0xa0, 4, [uncompressedBlock('Hello')]) },
   { problem: 'an undefined block size', frame: lz4Frame(0x60, 3, [uncompressedBlock('Hello')]) },
   { problem: 'a block that exceeds the maximum block size', frame: lz4Frame(0x60, 4, [uncompressedBlock('x'.repeat(65_537))]) },
-  { problem: 'a match at distance 0', frame: lz4Frame(0x60, 4, [blockWithMatch('ab', 0)]) },
+  { problem: 'a match before the start of linked blocks', frame: lz4Frame(0x40, 7, [uncompressedBlock('0'), blockWithMatch('ab', 4)]) },
   { problem: 'no end mark', frame: compressLz4(text).subarray(0, -4) },
   { problem: 'a truncated header', frame: Buffer.from('04224d1860', 'hex') },
   { problem: 'a wrong header checksum', frame: Buffer.from('04224d1860408300000000', 'hex') },
@@ -183,4 +184,37 @@ test('decompress rejects an LZ4 block that is larger than the maximum block size
   const run = Buffer.concat([Buffer.from([0x1f, 65, 1, 0]), Buffer.alloc(300, 255), Buffer.from([0, 0x50]), Buffer.from('.....')]);
 
   expect(() => decompressLz4(lz4Frame(0x60, 4, [uint32le(run.length), run]), 1_000_000)).toThrow(/larger than the maximum block size/);
+});
+
+test.each([0, 100])('an LZ4 match at distance 0 after %i others yields zeros, as in Kafka, and not an earlier batch', (count) => {
+  const block = Buffer.from(`10610100${'000100'.repeat(count)}0000001062`, 'hex');
+  decompressLz4(compressLz4(text), text.length);
+
+  expect(decompressLz4(lz4Frame(0x60, 4, [uint32le(block.length), block]), 1_000).toString()).toMatch(/^a+\0{4}b$/);
+});
+
+test('a raw snappy block above 1 MiB is decompressed, and rejected if it is truncated', () => {
+  const content = Buffer.concat([...Array<Buffer>(6).fill(text), Buffer.from(Uint8Array.from({ length: 256 }, (_, index) => index))]);
+  const block = snappyCompress(content);
+
+  expect(decompressSnappy(block, content.length).equals(content)).toBe(true);
+  expect(() => decompressSnappy(block.subarray(0, -1), content.length)).toThrow(/malformed snappy/);
+});
+
+test.each(['gzip', 'zstd', 'lz4', 'snappy'] as const)('a truncated %s batch does not affect the next batch', (codec) => {
+  const content = text.subarray(0, 1_000);
+  const whole = compress(codec, content);
+  for (let missing = 1; missing < 30; missing++) {
+    expect(() => decompress(codec, whole.subarray(0, -missing), 1_000)).toThrow(/malformed/);
+
+    expect(decompress(codec, whole, 1_000).equals(content)).toBe(true);
+  }
+});
+
+test('malformed blocks do not grow the memory of the WebAssembly module', () => {
+  const truncated = snappyCompress(text).subarray(0, -1);
+
+  for (let count = 0; count < 200; count++) expect(() => decompressSnappy(truncated, text.length)).toThrow(/malformed/);
+
+  expect(wasmMemoryBytes()).toBeLessThan(17 * 1024 * 1024);
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { runCodec } from '../wasm.ts';
+import { wasmCompress, wasmDecompress } from '../wasm.ts';
 import { MalformedDataError } from './failures.ts';
 import { type Chunks, type DecoderOutput, type Format, noBytes } from './format.ts';
 import { Xxhash32, xxhash32 } from './xxhash32.ts';
@@ -16,12 +16,17 @@ const contentChecksum = 0x04;
 const needsDictionary = 0x01;
 
 const blockSize = 64 * 1024;
+/** For blocks of up to 64 KiB, 256 KiB, 1 MiB and 4 MiB. */
+const frameHeaders = [4, 5, 6, 7].map(buildFrameHeader);
 /** Frame header that the encoder writes: version 1, independent blocks of up to 64 KiB, no checksums, no content size. */
-const frameHeader = buildFrameHeader(independentBlocks, blockSize);
+const frameHeader = frameHeaderFor(blockSize);
 const endMark = Buffer.alloc(4);
 
 /** A match refers to at most this much earlier output. */
 const windowBytes = 64 * 1024;
+
+/** Each call of the library clears 64 KiB, which would make a batch of tiny blocks slow. */
+const minLibraryBytes = 256;
 
 export const lz4: Format = {
   /** Accepts one or more frames with independent or linked blocks of any size, and verifies their checksums. Rejects frames that need a dictionary. */
@@ -50,7 +55,7 @@ export const lz4: Format = {
 
 /** The WebAssembly module creates only complete frames. So this compresses a block to its own frame, and returns only the block in it. */
 function compressBlock(block: Buffer): Buffer {
-  const frame = runCodec('lz4_compress', [block], (output) => Buffer.from(output))!;
+  const frame = wasmCompress('lz4', block);
   const size = frame.readUInt32LE(frameHeader.length) & ~uncompressedBit;
   assert.equal(frame.length, frameHeader.length + 4 + size + endMark.length, 'the LZ4 compressor must create one block per 64 KiB');
   return frame.subarray(frameHeader.length, frame.length - endMark.length);
@@ -132,29 +137,17 @@ class Lz4FrameDecoder {
     return this.#output.buffer(0).subarray(start, this.#written);
   }
 
-  /**
-   * Appends a block to the output, and returns its size there. The library takes only frames, so the block gets its own frame, whose header
-   * bounds the output. The earlier output to which a linked block refers precedes it as an uncompressed block.
-   */
+  /** Appends a block to the output, and returns its size there. */
   #decompressBlock(from: number, to: number, maxBlockSize: number): number {
-    const start = this.#written;
-    // Measuring is slow. But the library clears a buffer of the declared size, and Go clients declare 4 MiB.
-    const isUsual = maxBlockSize === blockSize && start === 0;
-    const { size, earlierBytes } = isUsual ? { size: blockSize, earlierBytes: 0 } : measureBlock(this.#bytes, from, to);
-    if (size > maxBlockSize) throw new MalformedDataError('lz4', 'a decompressed LZ4 block is larger than the maximum block size');
-    if (earlierBytes > start)
-      throw new MalformedDataError('lz4', 'a match in an LZ4 block refers to data before the start of the frame or block');
+    const [bytes, start] = [this.#bytes, this.#written];
+    const block = bytes.subarray(from, to);
+    // The library clears a buffer of the declared size, and Go clients declare 4 MiB. So their blocks are measured first.
+    const size = maxBlockSize === blockSize ? blockSize : Math.max(block.length, readSequences(block, start, maxBlockSize));
     const output = this.#output.buffer(start + size, start);
-    const blockBytes = Math.max(size, to - from);
-    const header =
-      blockBytes <= blockSize && earlierBytes === 0
-        ? frameHeader
-        : buildFrameHeader(earlierBytes === 0 ? independentBlocks : 0, blockBytes);
-    const earlier = earlierBytes === 0 ? [] : uncompressedBlockOf(output.subarray(start - earlierBytes, start));
-    const frame = [header, ...earlier, this.#bytes.subarray(from - 4, to), endMark];
-    const written = runCodec('lz4_decompress', frame, (content) => content.copy(output, start, earlierBytes));
-    if (written === undefined) throw new MalformedDataError('lz4', 'an LZ4 block is invalid, or larger than the maximum block size');
-    return written;
+    // The library takes only frames. So the block gets its own, whose header bounds the output.
+    const suitsLibrary = start === 0 && block.length >= minLibraryBytes;
+    const written = suitsLibrary ? wasmDecompress('lz4', [frameHeaderFor(size), bytes.subarray(from - 4, to), endMark], output) : undefined;
+    return written ?? readSequences(block, start, size, output);
   }
 
   #uint32(description: string): number {
@@ -170,42 +163,54 @@ class Lz4FrameDecoder {
   }
 }
 
-/** Returns the decompressed size of a block, and how far its matches reach before its start. */
-function measureBlock(bytes: Uint8Array, from: number, to: number): { size: number; earlierBytes: number } {
-  let [size, earlierBytes] = [0, 0];
-  for (let at = from; at < to; ) {
-    const token = bytes[at++]!;
+/**
+ * Returns the decompressed size of a block. With `output`, it also decodes the block: one that is tiny or linked, or that the library has
+ * not taken. A match at distance 0 yields zeros, as in the library and in Kafka.
+ * @param start size of the earlier output, to which matches may refer
+ */
+function readSequences(block: Uint8Array, start: number, maxBytes: number, output?: Uint8Array): number {
+  const to = block.length;
+  for (let at = 0, written = start; at < to; ) {
+    const token = block[at++]!;
     let literals = token >>> 4;
-    for (let continues = literals === 15; continues && at < to; continues = bytes[at++] === 255) literals += bytes[at]!;
+    for (let continues = literals === 15; continues && at < to; continues = block[at++] === 255) literals += block[at]!;
+    if (literals > to - at) break;
+    if (written + literals > start + maxBytes) throw createBlockSizeError();
+    if (output !== undefined) for (let index = 0; index < literals; index++) output[written + index] = block[at + index]!;
     at += literals;
-    size += literals;
-    if (at === to) return { size, earlierBytes }; // the last sequence of a block has only literals
-    if (at + 2 > to) break;
-    const distance = bytes[at]! | (bytes[at + 1]! << 8);
-    if (distance - size > earlierBytes) earlierBytes = distance - size;
-    at += 2;
-    size += (token & 15) + 4;
-    for (let continues = (token & 15) === 15; continues && at < to; continues = bytes[at++] === 255) size += bytes[at]!;
+    written += literals;
+    if (at === to) return written - start; // the last sequence of a block has only literals
+    if (to - at < 2) break;
+    const distance = block[at++]! | (block[at++]! << 8);
+    if (distance > written)
+      throw new MalformedDataError('lz4', 'a match in an LZ4 block refers to data before the start of the frame or block');
+    let end = written + (token & 15) + 4;
+    for (let continues = (token & 15) === 15; continues && at < to; continues = block[at++] === 255) end += block[at]!;
+    if (end > start + maxBytes) throw createBlockSizeError();
+    if (output !== undefined)
+      for (let index = written; index < end; index++) output[index] = distance === 0 ? 0 : output[index - distance]!;
+    written = end;
   }
   throw new MalformedDataError('lz4', 'an LZ4 block is truncated');
 }
 
-function uncompressedBlockOf(content: Buffer): Buffer[] {
-  const size = Buffer.allocUnsafe(4);
-  size.writeUInt32LE(uncompressedBit + content.length);
-  return [size, content];
+function createBlockSizeError(): MalformedDataError {
+  return new MalformedDataError('lz4', 'a decompressed LZ4 block is larger than the maximum block size');
 }
 
 function headerChecksum(bytes: Uint8Array, from: number, to: number): number {
   return (xxhash32(bytes, from, to) >>> 8) & 0xff;
 }
 
-/** Declares the smallest block size that holds `blockBytes`: 64 KiB, 256 KiB, 1 MiB or 4 MiB. */
-function buildFrameHeader(flags: number, blockBytes: number): Buffer {
+function frameHeaderFor(blockBytes: number): Buffer {
+  return frameHeaders.find((_, index) => blockBytes <= blockSize << (2 * index))!;
+}
+
+function buildFrameHeader(sizeId: number): Buffer {
   const header = Buffer.alloc(7);
   header.writeUInt32LE(frameMagic);
-  header[4] = 0x40 | flags;
-  header[5] = Math.max(4, Math.ceil((Math.log2(blockBytes) - 8) / 2)) << 4;
+  header[4] = 0x40 | independentBlocks;
+  header[5] = sizeId << 4;
   header[6] = headerChecksum(header, 4, 6);
   return header;
 }

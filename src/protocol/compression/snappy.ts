@@ -1,4 +1,4 @@
-import { runCodec } from '../wasm.ts';
+import { wasmCompress, wasmDecompress } from '../wasm.ts';
 import { MalformedDataError } from './failures.ts';
 import { type Chunks, chunkBytes, type DecoderOutput, type Format, noBytes } from './format.ts';
 
@@ -40,7 +40,7 @@ export const snappy: Format = {
 
 /** Returns the length field and the content of a block in a stream. */
 function compressBlock(block: Buffer): Buffer[] {
-  const compressed = runCodec('snappy_compress', [block], (output) => Buffer.from(output))!;
+  const compressed = wasmCompress('snappy', block);
   const length = Buffer.allocUnsafe(4);
   length.writeInt32BE(compressed.length);
   return [length, compressed];
@@ -81,9 +81,8 @@ function* decompressBlock(bytes: Buffer, from: number, to: number, output: Decod
   if (size > (to - at) * maxCompressionRatio)
     throw new MalformedDataError('snappy', `a snappy block of ${to - at} bytes cannot decompress to ${size} bytes`);
   const buffer = output.buffer(size);
-  if (size > 0 && Math.max(size, to - from) <= maxLibraryBytes) {
-    if (runCodec('snappy_decompress', [bytes.subarray(from, to)], (content) => content.copy(buffer)) !== size)
-      throw new MalformedDataError('snappy', `a snappy block does not decompress to its content length of ${size} bytes`);
+  const suitsLibrary = size > 0 && Math.max(size, to - from) <= maxLibraryBytes;
+  if (suitsLibrary && wasmDecompress('snappy', [bytes.subarray(from, to)], buffer) === size) {
     yield buffer.subarray(0, size);
     return;
   }
@@ -98,8 +97,8 @@ function* decompressBlock(bytes: Buffer, from: number, to: number, output: Decod
 }
 
 /**
- * Decompresses the next chunk of a large block: a sequence of literals and of copies of earlier output. The low two bits of the first
- * byte of each literal or copy are its type.
+ * Decompresses the next chunk of a block that the library has not taken: literals, and copies of earlier output. The low two bits of the
+ * first byte of each literal or copy are its type.
  */
 function decompressElements(
   bytes: Uint8Array,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { batchOf, contentOf, createLog, openDirectory, readBatches, startWorld, textsOf } from '../testing.ts';
+import { batchOf, contentOf, createLog, openDirectory, readBatches, segmentOffsetsOf, startWorld, textsOf } from '../testing.ts';
 
 test('appended records are read with their offsets, from the tail cache and from disk', async () => {
   const world = startWorld();
@@ -51,4 +51,16 @@ test('after a truncation, the next record gets the offset to which the log was t
   const restarted = await openDirectory(world);
   expect(restarted.failedPartitions()).toEqual([]);
   expect(await contentOf(restarted.partition('orders', 0)!)).toEqual(['0:a', '1:b', '2:c', '3:x']);
+});
+
+test('segment.jitter.ms also spreads the rolls of first segments', async () => {
+  const segmentCounts = new Set<number>();
+  for (let seed = 0; seed < 10; seed++) {
+    const { log } = await createLog(startWorld(seed), { segmentMs: 1_000, segmentJitterMs: 1_000 });
+
+    for (const timestamp of [1_000, 1_500]) log.append(batchOf(['a'], { timestamp }), { origin: 'client', leaderEpoch: 0 });
+
+    segmentCounts.add(segmentOffsetsOf(log).length);
+  }
+  expect(segmentCounts).toEqual(new Set([1, 2]));
 });
