@@ -290,3 +290,11 @@ test('a leader without a lease closes the connection, unless the client can stil
   expect(await leadersOf('orders', 'bills')).toEqual({ leaders: [-1, 1], isClosed: false });
   expect(await leadersOf('orders')).toEqual({ leaders: [-1], isClosed: true });
 });
+
+test('Metadata with topics lists the responding broker while all brokers are fenced', async () => {
+  const broker = await startWithTopics();
+  broker.commitMetadata(...[1, 2].map(fenceBrokerRecord));
+
+  expect((await broker.send(metadata, 12, { topics: null })).brokers).toMatchObject([{ nodeId: 1 }]);
+  expect((await broker.send(metadata, 12, { topics: [] })).brokers).toEqual([]);
+});

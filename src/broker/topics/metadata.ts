@@ -40,14 +40,10 @@ export const handleMetadata = handler(
     if (mustAskAnotherBroker(topics, dependencies)) caller.connection?.closeAfterResponses();
     return {
       throttleTimeMs: 0,
-      brokers: dependencies
-        .image()
-        .brokers.all()
-        .filter(({ fenced }) => !fenced)
-        .flatMap(({ id, rack }) => {
-          const address = addressOf(id, caller.local);
-          return address === undefined ? [] : [{ nodeId: id, host: address.host, port: address.port, rack }];
-        }),
+      brokers: listedBrokers(topics, dependencies).flatMap(({ id, rack }) => {
+        const address = addressOf(id, caller.local);
+        return address === undefined ? [] : [{ nodeId: id, host: address.host, port: address.port, rack }];
+      }),
       clusterId: clusterId() ?? null,
       controllerId: advertisedControllerId(dependencies),
       topics: topics.map((topic) => ({
@@ -64,6 +60,16 @@ export const handleMetadata = handler(
     };
   },
 );
+
+/**
+ * Returns the unfenced brokers. If there is none, as after a power cut, a response with topics lists this broker. Otherwise, librdkafka
+ * would drop all its brokers and bootstrap servers, and never connect again. It retries only a response that has no topics either.
+ */
+function listedBrokers(topics: readonly TopicResponse[], { image, nodeId }: TopicDependencies) {
+  const all = image().brokers.all();
+  const unfenced = all.filter(({ fenced }) => !fenced);
+  return unfenced.length > 0 || topics.length === 0 ? unfenced : all.filter(({ id }) => id === nodeId);
+}
 
 /** Whether the response hides a leader because this broker has lost its lease, and gives the client no partition to use here. */
 function mustAskAnotherBroker(topics: readonly TopicResponse[], { nodeId, partitions: local }: TopicDependencies): boolean {
