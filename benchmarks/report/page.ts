@@ -34,8 +34,8 @@ ${picture(charts.cpu)}
 
 ## End to end
 Three brokers use TLS, SCRAM and ACLs. franz-go sends keyed JSON records of 1 kB with lz4 to 100 partitions with three replicas. A consumer group with one member reads them.
-Latency counts from the planned send time, and includes the client's default linger of 10 ms. A round takes ${deliverySeconds} s, with segment rolls and retention.
-For transactions, ${transactionShape.producers} producers each commit ${transactionShape.recordsPerTransaction} records at a time.
+Latency counts from the planned send time, and includes the client's default linger of 10 ms. A round takes ${deliverySeconds} s, with segment rolls and retention. All brokers and clients share the cores.
+For transactions, ${transactionShape.producers} producers each commit ${transactionShape.recordsPerTransaction} records at a time. A round without any commit has no ratio.
 
 ${table(...withPercentiles(rows.lightDelivery), ...withPercentiles(rows.busyDelivery), rows.transactions)}
 
@@ -93,7 +93,7 @@ ${embedded('memory of the idle process, Node.js included', 'residentMb')}
 ## Method
 - **Machine:** ${machine.cores} cores (${machine.cpu}), ${machine.memoryGb} GB of memory, ${machine.system}. The brokers and the load generator share the cores.
 - **Versions:** kafka-lite-cluster ${versions.ours}, freshly bundled, on Node.js ${versions.node}. Apache Kafka runs on Java ${versions.java} with a heap of 1 GB.
-- **The load generator** sends prepared requests to ${partitionCount} partitions, and checks every error code. It needs ${formatValues(results, { name: 'small', metric: 'generatorCpuUs' }, 'ours')} of CPU time per small request.
+- **The load generator** sends prepared requests to ${partitionCount} partitions by default, and checks every error code. It needs ${formatValues(results, { name: 'small', metric: 'generatorCpuUs' }, 'ours')} of CPU time per small request.
 - **Rounds:** a round measures the programs in turn, and most cases have ${cases.small?.rounds.length}. Tables show the median and the range. A ratio is our value divided by Kafka's in the same round.
 - **CPU time** is that of all brokers, with all their threads.
 - **Limits:** the bare server is a \`node:net\` server that answers each request with a prepared response. The durable server first computes a checksum, and commits the requests to disk in groups.

@@ -42,7 +42,7 @@ export const rows = {
   small: { label: 'Small requests', name: 'small', metric: 'rate', limit: 'floor' },
   large: { label: 'Large requests', name: 'large', metric: 'mbPerSecond', limit: 'floor' },
   tls: { label: 'Small requests, TLS', name: 'tls', metric: 'rate' },
-  lz4: { label: 'lz4 batches', name: 'lz4', metric: 'rate' },
+  lz4: { label: 'lz4 batches of 60 kB', name: 'lz4', metric: 'rate' },
   partitions: { label: '1,000 partitions', name: 'partitions', metric: 'mbPerSecond' },
   latency: { label: 'One request at a time, p50', name: 'single', metric: 'p50Ms', limit: 'floor' },
   java: { label: 'Java producer, records', name: 'java', metric: 'rate' },

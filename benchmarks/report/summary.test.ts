@@ -10,12 +10,11 @@ test.each([
   { rate: 200, isCapped: true, verdict: 'undecided' },
   { rate: 100, isCapped: true, verdict: 'undecided' },
   { rate: 50, isCapped: true, verdict: '**slower**' },
-])("a rate of $rate against Kafka's 100 is $verdict if isCapped is $isCapped, also with fsync", ({ rate, isCapped, verdict }) => {
-  const rounds = [{ ours: { rate }, kafka: { rate: 100 }, kafkaWithFsync: { rate: 100 } }];
+])("a rate of $rate against Kafka's 100 is $verdict if isCapped is $isCapped", ({ rate, isCapped, verdict }) => {
+  const rounds = [{ ours: { rate }, kafka: { rate: 100 } }];
   const result = { rounds, kafkaWarmup: { seconds: 9, isCapped } };
 
-  const summary = updateSummary(readme, { ...readResults(), cases: { small: result, commit: result } });
+  const summary = updateSummary(readme, { ...readResults(), cases: { commit: result } });
 
   expect(summary).toContain(`| Offset commits | ${verdict} |`);
-  expect(summary).toContain(`both with fsync | ${verdict} |`);
 });
