@@ -21,7 +21,7 @@ test('docs/dependencies.md lists each package of package.json once', () => {
 
 test('docs/dependencies.md lists a package as part of the program exactly if the sources load it', () => {
   const sources = globSync('src/**/*.{ts,tsx}', { cwd: root }).filter((path) => !/\.test\.tsx?$|\btesting\.ts$/.test(path));
-  const imports = /(?:\bfrom |\bimport[ (]|\(import\.meta\.url\)\()'((?:@[\w-]+\/)?[\w.-]+)['/]/g;
+  const imports = /(?:\bfrom |\bimport[ (]|\(import\.meta\.url\)(?:\.resolve)?\()'((?:@[\w-]+\/)?[\w.-]+)['/]/g;
   // The console shows example programs, whose imports are in template literals.
   const codeOf = (path: string) => read(path).replaceAll(/^ +return `.*/gm, '');
   const loaded = new Set(sources.flatMap((path) => [...codeOf(path).matchAll(imports)].map(([, name]) => name!)));
