@@ -26,6 +26,7 @@ test.each([
   ['doctor --meta=a:1', 'topic list -b b:2', 'topic list -b b:2'],
   ['produce t --meta=a:1', 'produce t < FILE', 'produce t --meta=a:1 < FILE'],
   ['up --port=9092 -- test -b x', 'cluster retire 3', 'cluster retire 3 --bootstrap-server=HOST:PORT'],
+  ['restore --bucket=b --data=d --id=1', 'restore --bucket=b --id=2', 'restore --bucket=b --id=2'],
   ['topic delete -b a:1 --help', 'topic delete orders', 'topic delete orders'],
 ])('after "%s", the advice "%s" becomes "%s"', (typed, advice, expected) => {
   rememberInvocation(

@@ -87,6 +87,8 @@ export function guardTranslation(message: string, args: readonly string[]): stri
 
 function connectionFlagsFor(words: readonly string[]): string[] {
   if (invocation === undefined || words.includes('--help') || connectionOf(words).size > 0) return [];
+  // This command works on files, not on a running cluster.
+  if (optionValues(words, '--data', '--bucket').length > 0) return [];
   const { program, args } = invocation;
   const connection = connectionOf(args);
   // The user has named a cluster without its address, so the default address may belong to another cluster.
