@@ -31,6 +31,7 @@ function renderClient(routes: readonly Route[]): string {
     ...methods.flatMap(renderMethod),
     '}',
     '',
+    '/** @internal */',
     'export const routes: Readonly<Record<string, RouteCall>> = {',
     ...methods.map(({ name, call }) => `  ${name}: ${JSON.stringify(call)},`),
     '};',

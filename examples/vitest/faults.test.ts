@@ -42,7 +42,7 @@ test('the producer retries after an error from the wrong broker', async () => {
 });
 
 test('records older than the retention time are deleted', async () => {
-  await cluster.createTopics({ brief: { configs: { 'retention.ms': 3_600_000 } } });
+  await cluster.createTopics({ brief: { config: { 'retention.ms': 3_600_000 } } });
   const producer = shop().producer();
   await producer.connect();
   await producer.send({ topic: 'brief', messages: [{ value: 'old' }] });

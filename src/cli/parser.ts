@@ -29,6 +29,12 @@ export class Command extends BaseCommand {
     return this.action(async (...args) => this.#done(await (await load())(...(args.slice(0, -1) as never[]))));
   }
 
+  /** Adds --execute and --dry-run, for a command whose plan the user should read first. @param effect the help of --execute */
+  changesOnlyWithExecute(effect: string): this {
+    const dryRun = this.createOption('--dry-run', 'only show the plan (default)').conflicts('execute');
+    return this.option('--execute', effect).addOption(dryRun);
+  }
+
   /** Suggests `--port` for `--prot=8080`. Commander would compare the option names with the text including `=8080`. */
   unknownOption(flag: string): void {
     const { unknownOption } = BaseCommand.prototype as unknown as WithUnknownOption;

@@ -7,7 +7,7 @@ let cluster: KafkaCluster;
 beforeAll(async () => {
   cluster = await startCluster({
     brokers: 3,
-    topics: { state: { partitions: 2, configs: { 'cleanup.policy': 'compact' } }, orders: { configs: { 'retention.ms': hourMs } } },
+    topics: { state: { partitions: 2, config: { 'cleanup.policy': 'compact' } }, orders: { config: { 'retention.ms': hourMs } } },
   });
 });
 beforeEach(() => cluster.reset());

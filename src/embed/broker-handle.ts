@@ -1,6 +1,6 @@
 import { checkMethods } from './arguments/check-methods.ts';
 import { brokerMethods } from './arguments/methods.ts';
-import type { EmbeddedBroker } from './embedded-broker.ts';
+import type { BrokerState, EmbeddedBroker } from './embedded-broker.ts';
 
 /** Stops, restarts, pauses, isolates or slows down one broker of the cluster. {@link KafkaCluster.reset} restores the broker. */
 export class BrokerHandle {
@@ -31,8 +31,7 @@ export class BrokerHandle {
     return `${host}:${port}`;
   }
 
-  /** The state of the broker: running, starting, stopping, stopped, killed, failed, paused or isolated. */
-  get state(): string {
+  get state(): BrokerState {
     return this.#broker.state;
   }
 

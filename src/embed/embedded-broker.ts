@@ -15,7 +15,7 @@ import {
   type ReservedPort,
 } from '#platform';
 
-export type BrokerState = 'running' | 'starting' | 'stopping' | 'stopped' | 'killed' | 'failed';
+export type BrokerState = 'running' | 'starting' | 'stopping' | 'stopped' | 'killed' | 'failed' | 'paused' | 'isolated';
 
 /** Options of one broker, including those shared by the whole cluster. */
 export interface EmbeddedBrokerOptions {
@@ -55,7 +55,7 @@ export class EmbeddedBroker {
   #reserved: ReservedPort | undefined;
   #process: EmbeddedProcess | undefined;
   #broker: Broker | undefined;
-  #state: BrokerState = 'stopped';
+  #state: Exclude<BrokerState, 'paused' | 'isolated'> = 'stopped';
   #runs = 0;
   #failure: unknown;
   #isPaused = false;
@@ -73,8 +73,7 @@ export class EmbeddedBroker {
     this.address = { host: options.host, port: options.port.port };
   }
 
-  /** The state of the broker, for error messages. */
-  get state(): string {
+  get state(): BrokerState {
     if (this.#state !== 'running') return this.#state;
     if (this.#isPaused) return 'paused';
     return this.#isolation === 'none' ? 'running' : 'isolated';

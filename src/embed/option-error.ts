@@ -3,6 +3,8 @@
  * another one.`
  */
 export class OptionError extends Error {
+  readonly code = 'INVALID_OPTION';
+
   constructor(message: string);
   constructor(name: string, value: unknown, rule: string, fix?: string);
   constructor(name: string, value?: unknown, rule?: string, fix?: string) {

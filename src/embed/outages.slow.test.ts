@@ -44,7 +44,7 @@ test('a transaction stays atomic when a partition leader is killed during the tr
 });
 
 test('advanceTime deletes records older than retention.ms, and does not remove members from their group', async () => {
-  await cluster.createTopics({ brief: { configs: { 'retention.ms': 3_600_000 } } });
+  await cluster.createTopics({ brief: { config: { 'retention.ms': 3_600_000 } } });
   const consumer = createKafkajs().consumer({ groupId: 'readers', sessionTimeout: 1000, heartbeatInterval: 50, maxWaitTimeInMs: 50 });
   await consumer.connect();
   await consumer.subscribe({ topic: 'orders' });

@@ -32,7 +32,7 @@ test('startCluster applies an init file, and reset restores its records and ACLs
 test('seed records that retention has deleted do not return at the next start', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'kafka-lite-init-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
-  const options = { directory, init: { topics: { orders: { configs: { 'retention.ms': 60_000 }, records: ['a', 'b'] } } } };
+  const options = { directory, init: { topics: { orders: { config: { 'retention.ms': 60_000 }, records: ['a', 'b'] } } } };
   {
     await using first = await startCluster(options);
     await first.advanceTime(120_000);
@@ -57,7 +57,7 @@ test('an init object may contain bytes, dates and bigints, and its users and ACL
 
 test.each([
   [{ topics: { orders: { replicationFactor: 2 } } }, 'init.topics.orders.replicationFactor=2: must be from 1 to 1'],
-  [{ topics: { a: { configs: { 'max.message.bytes': 99 }, records: ['x'.repeat(99)] } } }, 'init.topics.a.records: cannot be written: '],
+  [{ topics: { a: { config: { 'max.message.bytes': 99 }, records: ['x'.repeat(99)] } } }, 'init.topics.a.records: cannot be written: '],
   ['missing.yaml', 'missing.yaml: cannot read the init file (ENOENT).'],
 ])('startCluster rejects the init option %j with an OptionError', async (init, message) => {
   const starting = startCluster({ init });
@@ -69,11 +69,11 @@ test.each([
 test('startCluster converts units in the settings of brokers and topics', async () => {
   await using cluster = await startCluster({
     config: { 'log.retention.ms': '2d' },
-    topics: { orders: { configs: { 'retention.bytes': '1GiB' } } },
+    topics: { orders: { config: { 'retention.bytes': '1GiB' } } },
   });
 
-  const { settings } = (await (await fetch(`${cluster.httpUrl}/v1/topics/orders/settings`)).json()) as { settings: unknown[] };
+  const { config } = (await (await fetch(`${cluster.httpUrl}/v1/topics/orders/config`)).json()) as { config: unknown[] };
 
-  expect(settings).toContainEqual(expect.objectContaining({ name: 'retention.ms', value: '172800000' }));
-  expect(settings).toContainEqual(expect.objectContaining({ name: 'retention.bytes', value: '1073741824' }));
+  expect(config).toContainEqual(expect.objectContaining({ name: 'retention.ms', value: '172800000' }));
+  expect(config).toContainEqual(expect.objectContaining({ name: 'retention.bytes', value: '1073741824' }));
 });

@@ -19,7 +19,7 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
 
   beforeAll(async () => {
     // kafkajs sleeps for 5 s if a broker leads none of its partitions.
-    const prices = { partitions: brokers, configs: { 'cleanup.policy': 'compact' }, records: [{ key: 'tea', value: '3' }] };
+    const prices = { partitions: brokers, config: { 'cleanup.policy': 'compact' }, records: [{ key: 'tea', value: '3' }] };
     cluster = await startCluster({ brokers, topics: { orders: 3, bills: brokers, prices } });
     kafka = new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING });
   });

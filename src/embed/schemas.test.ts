@@ -19,7 +19,7 @@ const readValues = async (cluster: KafkaCluster, topic: string) => (await cluste
 test('after a reset, every broker has only the initial schemas, and decodes a reused id with its new schema', {
   timeout: 60_000,
 }, async () => {
-  const validated = { configs: { 'value.payload.validation': true } };
+  const validated = { config: { 'value.payload.validation': true } };
   await using cluster = await startCluster({
     brokers: 3,
     init: { topics: { a: { ...validated, records: [{ value: { id: 1n << 60n } }] }, b: validated } },

@@ -15,7 +15,7 @@ afterAll(() => rmSync(temporaryDirectory, { recursive: true, force: true }));
 test('all topics, coordinators and HTTP routes are ready on every broker when startCluster resolves', async () => {
   await using cluster = await startCluster({
     brokers: 3,
-    topics: { orders: 3, audit: { replicationFactor: 1, configs: { 'retention.ms': 60_000 } } },
+    topics: { orders: 3, audit: { replicationFactor: 1, config: { 'retention.ms': 60_000 } } },
   });
 
   expect(cluster.brokers).toHaveLength(3);

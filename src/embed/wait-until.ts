@@ -38,6 +38,8 @@ const pendingWaits = new WeakMap<Clock, Set<{ text: string }>>();
 
 /** The timeout expired before a condition was met. The message contains the last observed state. */
 export class TimeoutError extends Error {
+  readonly code = 'TIMEOUT';
+
   constructor(message: string) {
     super(message);
     this.name = 'TimeoutError';

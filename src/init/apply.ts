@@ -128,7 +128,7 @@ async function updateTopic(cluster: Cluster, topic: DescribedTopic, known: Known
     if (!mayDeleteRecords(setting, current ?? '', wanted)) changes[setting] = wanted;
     else {
       const fix = `Run "${commandLine`config set topic ${name} ${setting}=${wanted} --bootstrap-server=HOST:PORT`}" to apply it`;
-      warn(place.at('configs', setting).describe(wanted, `the topic keeps ${current}, because the change could delete records`, fix));
+      warn(place.at('config', setting).describe(wanted, `the topic keeps ${current}, because the change could delete records`, fix));
     }
   }
   if (Object.keys(changes).length > 0) await alterSettings(cluster, { kind: 'topic', name }, changes).catch(warnIfRejected);

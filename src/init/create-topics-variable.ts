@@ -22,11 +22,11 @@ function readEntry(entry: string, context: ReadContext): Partial<Description> {
   const [name = '', partitions, replicas, rest = ''] = entry.split(':').map((part) => part.trim());
   // The image passes the last field to a shell, so users append further settings to it.
   const [policy, ...more] = rest.split(/\s+--config[= ]\s*/);
-  const configs = Object.fromEntries([...(policy ? [['cleanup.policy', policy]] : []), ...more.map((setting) => setting.split(/=(.*)/))]);
+  const config = Object.fromEntries([...(policy ? [['cleanup.policy', policy]] : []), ...more.map((setting) => setting.split(/=(.*)/))]);
   const toNumber = (field: string | undefined) => (field ? (/^\d+$/.test(field) ? Number(field) : field) : undefined);
   const { brokers = Number.POSITIVE_INFINITY } = context;
   const isTooMany = Number(replicas) > brokers;
-  const topic = { partitions: toNumber(partitions), replicationFactor: isTooMany ? undefined : toNumber(replicas), configs };
+  const topic = { partitions: toNumber(partitions), replicationFactor: isTooMany ? undefined : toNumber(replicas), config };
   const note = `${variable}: ${entry}: only ${pluralize(brokers, 'broker')} can be expected, so the topic gets the default number of replicas.`;
   try {
     return { ...readDescription({ topics: { [name]: topic } }, context, [variable]), notes: isTooMany ? [note] : [] };

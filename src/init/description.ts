@@ -34,7 +34,7 @@ export interface TopicOptions {
   /** Replication factor. Default: the number of brokers, at most 3. */
   readonly replicationFactor?: number;
   /** Kafka's topic configs, as in `{ 'retention.ms': 60_000 }`. */
-  readonly configs?: Settings;
+  readonly config?: Settings;
   /** The first records of the topic, or the path of a file with one JSON record per line. */
   readonly records?: readonly SeedRecord[] | string;
 }

@@ -97,9 +97,9 @@ function readTopic(name: string, given: number | TopicOptions | null, place: Pla
     place
       .at('replicationFactor')
       .report(replicationFactor, `must be from 1 to ${brokers}, the number of brokers`, 'Use fewer replicas, or more brokers');
-  const configs = readSettings('topic', options.configs, place.at('configs'));
+  const configs = readSettings('topic', options.config, place.at('config'));
   const conflict = findProblem(() => checkTopicConfigs(configs));
-  if (conflict !== undefined) place.at('configs').report(undefined, conflict);
+  if (conflict !== undefined) place.at('config').report(undefined, conflict);
   const hasSchema = { key: subjects.includes(`${name}-key`), value: subjects.includes(`${name}-value`) };
   const records = readRecords(options.records, place.at('records'), { partitions, configs, hasSchema }, disk);
   return { name, partitions, replicationFactor, configs, records, place };

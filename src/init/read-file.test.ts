@@ -30,7 +30,7 @@ test.each([
 test('numbers in records and settings keep their digits', async () => {
   const { topics } = await read(`topics:
   007:
-    configs: { retention.ms: 9223372036854775807 }
+    config: { retention.ms: 9223372036854775807 }
     records: [{ value: { id: 9007199254740993, total: 1.10 } }, { value: 18446744073709551616 }]`);
 
   expect(topics[0]!.name).toBe('007');
@@ -56,13 +56,13 @@ topics:
   orders:
     replicas: 3
     replicationFactor: 4
-    configs:
+    config:
       retension.ms: 5
       segment.ms: 1GiB
     records: a.ndjson
   prices:
     partitions: 2
-    configs: { cleanup.policy: compact }
+    config: { cleanup.policy: compact }
     records:
       - no key
       - { key: a, value: b, partition: 2 }
@@ -82,8 +82,8 @@ acls:
     `/app/k.yaml:4:3: topics.a b: "a b" is not a valid topic name: it has characters other than ASCII letters, digits, '.', '_' and '-'.`,
     '/app/k.yaml:6:5: topics.orders.replicas=3: unknown key. Did you mean replicationFactor?',
     '/app/k.yaml:7:24: topics.orders.replicationFactor=4: must be from 1 to 3, the number of brokers. Use fewer replicas, or more brokers.',
-    '/app/k.yaml:9:7: topics.orders.configs.retension.ms=5: unknown topic setting. Did you mean retention.ms?',
-    '/app/k.yaml:10:19: topics.orders.configs.segment.ms="1GiB": must be a whole number of milliseconds, or a value such as 30s, 12h, 7d.',
+    '/app/k.yaml:9:7: topics.orders.config.retension.ms=5: unknown topic setting. Did you mean retention.ms?',
+    '/app/k.yaml:10:19: topics.orders.config.segment.ms="1GiB": must be a whole number of milliseconds, or a value such as 30s, 12h, 7d.',
     '/app/a.ndjson:2:1: "value" is missing (use null for a tombstone).',
     '/app/k.yaml:16:9: topics.prices.records[0]: a record of a compacted topic needs a key. Add key.',
     '/app/k.yaml:17:40: topics.prices.records[1].partition=2: the topic has only the partitions 0 to 1. Add partitions.',
@@ -126,7 +126,7 @@ test.each<[unknown, boolean]>([
   [null, true],
   [{ $schema: 'x', topics: ['a'], config: { 'num.partitions': 2 } }, true],
   [
-    { topics: { a: null, b: 2, c: { configs: { 'retention.ms': 5 }, records: ['x', { key: 'k', value: [1], headers: { h: 'v' } }] } } },
+    { topics: { a: null, b: 2, c: { config: { 'retention.ms': 5 }, records: ['x', { key: 'k', value: [1], headers: { h: 'v' } }] } } },
     true,
   ],
   [{ users: { a: 'x', b: { password: 'y' } }, acls: [{ user: ['a', 'b'], cluster: true, allow: 'create' }] }, true],
@@ -134,7 +134,7 @@ test.each<[unknown, boolean]>([
   [{ topics: [1] }, false],
   [{ topics: { a: 0 } }, false],
   [{ topics: { a: 1.5 } }, false],
-  [{ topics: { a: { configs: { 'cleanup.policy': ['compact'] } } } }, false],
+  [{ topics: { a: { config: { 'cleanup.policy': ['compact'] } } } }, false],
   [{ topics: { a: { records: [{ key: 'k' }] } } }, false],
   [{ users: { a: '' } }, false],
   [{ acls: [{ topic: 'a', allow: 'read' }] }, false],

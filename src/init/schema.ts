@@ -97,7 +97,7 @@ const topic: Schema = {
       description: 'Default: the number of brokers, at most 3.',
       rule: 'must be an integer from 1 to the number of brokers',
     },
-    configs: settings("Kafka's topic configs.", 'cleanup.policy: compact', topicConfigs),
+    config: settings("Kafka's topic configs.", 'cleanup.policy: compact', topicConfigs),
     records: {
       type: ['array', 'string', 'null'],
       description: 'The first records of the topic, or the path of a file with one JSON record per line.',
@@ -249,7 +249,7 @@ function typeOf(value: unknown): string {
 /** The words of other tools for our keys. */
 const synonyms: ReadonlyMap<string, readonly string[]> = new Map([
   ['replicas', ['replicationFactor']],
-  ['settings', ['config', 'configs']],
+  ['settings', ['config']],
   ['messages', ['records']],
   ['principal', ['user']],
   ['operation', ['allow', 'deny']],

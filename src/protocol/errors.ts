@@ -214,6 +214,7 @@ export function asSentence(message: string): string {
  * would block the event loop for seconds. {@link asKafkaError} keeps the stack trace of an unexpected exception.
  */
 export class KafkaError extends Error {
+  /** The same as `code`, under a name that cannot be mistaken for the number on the wire. @internal */
   readonly errorName: ErrorName;
 
   constructor(name: ErrorName, message?: string, options?: ErrorOptions) {
@@ -223,6 +224,11 @@ export class KafkaError extends Error {
     Error.stackTraceLimit = stackTraceLimit;
     this.name = 'KafkaError';
     this.errorName = name;
+  }
+
+  /** The name of Kafka's error, such as `TOPIC_ALREADY_EXISTS`. */
+  get code(): ErrorName {
+    return this.errorName;
   }
 }
 

@@ -39,7 +39,7 @@ beforeAll(async () => {
   const limits = { ...defaultBucketLimits, mergeIntervalMs: 100, sweepIntervalMs: 100 };
   cluster = await BrokersInProcess.start(3, properties, { store, limits });
   follower = (cluster.controller + 1) % 3;
-  await api().createTopic({ name: 'orders', partitions: 1, replicas: 3 });
+  await api().createTopic({ name: 'orders', partitions: 1, replicationFactor: 3 });
   await produce('paid');
 }, 60_000);
 afterAll(() => cluster?.[Symbol.asyncDispose]());

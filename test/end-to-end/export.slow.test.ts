@@ -35,7 +35,7 @@ describe.runIf(thirdParty.python !== undefined)('topic export', { timeout: 60_00
   const register = (subject: string, schemaType: string, schema: unknown) =>
     post(`/subjects/${subject}/versions`, { schemaType, schema: typeof schema === 'string' ? schema : JSON.stringify(schema) });
   const argumentsOf = (topic: string, file: string, more: string[]) => [
-    ...['topic', 'export', topic, `--output=${join(directory, file)}`, `--bootstrap-server=${cluster.bootstrap}`],
+    ...['topic', 'export', topic, join(directory, file), `--bootstrap-server=${cluster.bootstrap}`],
     ...more,
   ];
   async function runExport(topic: string, file: string, ...more: string[]) {

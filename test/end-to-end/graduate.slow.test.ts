@@ -25,7 +25,7 @@ async function startBrokers(): Promise<void> {
 }
 
 test('a cluster that was prepared for Apache Kafka starts again with its records and offsets, with and without adopt', async () => {
-  await ask('POST', '/v1/topics', { name: 'orders', partitions: 3, settings: { 'flush.mode': 'os', 'retention.ms': '-1' } });
+  await ask('POST', '/v1/topics', { name: 'orders', partitions: 3, config: { 'flush.mode': 'os', 'retention.ms': '-1' } });
   const records = Array.from({ length: 100 }, (_, index) => ({ key: `k${index}`, value: `v${index}` }));
   await ask('POST', '/v1/topics/orders/records', records);
   await ask('PUT', '/v1/groups/billing/offsets', { offsets: [{ topic: 'orders', partition: 0, offset: 7 }] });
@@ -45,7 +45,7 @@ test('a cluster that was prepared for Apache Kafka starts again with its records
   const properties = readFileSync(`${cluster.dataDirectoryOf(2)}/server.properties`, 'utf8');
   expect(properties).toContain(`PLAINTEXT://localhost:${cluster.port(2)},`);
   // Apache Kafka does not know flush.mode.
-  expect(JSON.stringify(await ask('GET', '/v1/topics/orders/settings'))).toMatch(/"flush.mode","value":"fsync"/);
+  expect(JSON.stringify(await ask('GET', '/v1/topics/orders/config'))).toMatch(/"flush.mode","value":"fsync"/);
 }, 240_000);
 
 test('graduate refuses to run while the cluster is running', async () => {

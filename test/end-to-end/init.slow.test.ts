@@ -78,7 +78,7 @@ test('a broker that is killed while it seeds continues at its next start', { tim
   const [port] = await freePorts(1);
   const values = Array.from({ length: 1500 }, (_, index) => `record ${index}`);
   // Small batches keep the broker busy until it is killed.
-  const topics = { orders: { configs: { 'max.message.bytes': 120 }, records: values } };
+  const topics = { orders: { config: { 'max.message.bytes': 120 }, records: values } };
   writeFileSync(join(cwd, 'init.json'), JSON.stringify({ topics }));
   const args = ['broker', '--id=1', `--port=${port}`, '--init=init.json'];
   const segment = join(cwd, 'kafka-lite-data/1/orders-0/00000000000000000000.log');

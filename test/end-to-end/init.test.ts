@@ -61,7 +61,7 @@ async function valuesOf(name: string): Promise<string[][]> {
 const records = Array.from({ length: 60 }, (_, index) => `record ${index}`);
 const inTwoPartitions = [0, 1].map((partition) => records.filter((_, index) => index % 2 === partition));
 /** Each partition needs several batches. */
-const seeded = { partitions: 2, configs: { 'max.message.bytes': 300 }, records };
+const seeded = { partitions: 2, config: { 'max.message.bytes': 300 }, records };
 
 test('three brokers that apply the same description at the same time write each record once, and a repetition changes nothing', async () => {
   const init = { topics: { together: seeded }, users: { alice: 'a' }, acls: [{ user: 'alice', topic: 'together', producer: true }] };
@@ -125,16 +125,16 @@ test('a topic with other records gets a warning instead of seed records', async 
 });
 
 test('changed settings are applied, and differences that could lose something cause warnings', async () => {
-  await apply({ topics: { changed: { partitions: 2, configs: { 'retention.ms': -1, 'segment.ms': 70_000 } } }, users: { bob: 'new' } });
+  await apply({ topics: { changed: { partitions: 2, config: { 'retention.ms': -1, 'segment.ms': 70_000 } } }, users: { bob: 'new' } });
 
-  const configs = { 'retention.ms': 5000, 'cleanup.policy': 'compact', 'max.message.bytes': 5000 };
-  const warnings = await apply({ topics: { changed: { partitions: 1, replicationFactor: 1, configs } }, users: { bob: 'leaked' } });
+  const config = { 'retention.ms': 5000, 'cleanup.policy': 'compact', 'max.message.bytes': 5000 };
+  const warnings = await apply({ topics: { changed: { partitions: 1, replicationFactor: 1, config } }, users: { bob: 'leaked' } });
 
   expect(warnings.map((warning) => warning.split(/[,.] /)[0])).toEqual([
     'topics.changed.partitions=1: the topic keeps its 2 partitions',
     'topics.changed.replicationFactor=1: the topic keeps its 3 replicas',
-    'topics.changed.configs.cleanup.policy="compact": the topic keeps delete',
-    'topics.changed.configs.retention.ms="5000": the topic keeps -1',
+    'topics.changed.config.cleanup.policy="compact": the topic keeps delete',
+    'topics.changed.config.retention.ms="5000": the topic keeps -1',
     'users.bob: the user exists and keeps another password',
   ]);
   const own = (await describeSettings(cluster, { kind: 'topic', name: 'changed' })).filter(({ source }) => source === 'topic');
@@ -167,7 +167,7 @@ test('a client that connects to an embedded cluster during its start writes afte
   const producer = new Kafka({ brokers: [`127.0.0.1:${port}`], logLevel: logLevel.NOTHING, retry }).producer({ retry });
   const sending = producer.connect().then(() => producer.send({ topic: 'orders', messages: [{ value: 'early' }] }));
   // One batch for each record gives the client time to connect.
-  const orders = { configs: { 'max.message.bytes': 100 }, records: Array.from({ length: 200 }, () => 'seed') };
+  const orders = { config: { 'max.message.bytes': 100 }, records: Array.from({ length: 200 }, () => 'seed') };
 
   await using _ = await startCluster({ brokers: 3, port: port!, topics: { orders } });
 

@@ -71,7 +71,7 @@ test('a gateway encodes, decodes and searches each format with an external regis
 
 test('a filtered stream and a claim decode new records, and the original routes do not', { timeout: 60_000 }, async () => {
   await createTopic('live');
-  await send('/v1/groups/workers/settings', { 'share.auto.offset.reset': 'earliest' }, { method: 'PATCH' });
+  await send('/v1/groups/workers/config', { 'share.auto.offset.reset': 'earliest' }, { method: 'PATCH' });
   const stream = await fetch(cluster.url(1, '/v1/topics/live/records?where=$.state=paid&limit=1'), {
     headers: { accept: 'application/x-ndjson' },
   });

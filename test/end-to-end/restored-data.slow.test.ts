@@ -77,7 +77,7 @@ test.each([
   await brokers.waitUntilReady();
   const describe = () => ask<{ partitions: { leader: number | null }[] }>(brokers, 1, 'GET', '/v1/topics/orders/partitions');
   await eventually(describe, ({ partitions }) => partitions[0]!.leader === null, 30_000);
-  if (values.length === 0) await ask(brokers, 1, 'PATCH', '/v1/topics/orders/settings', { 'unclean.leader.election.enable': 'true' });
+  if (values.length === 0) await ask(brokers, 1, 'PATCH', '/v1/topics/orders/config', { 'unclean.leader.election.enable': 'true' });
   await brokers.kill(1, 'SIGTERM');
 
   if (values.length === 0) rmSync(dirname(file), { recursive: true });
@@ -92,7 +92,7 @@ test.each([
 test('adopt keeps a log that starts above offset 0 without checkpoints, and shows what it repairs', { timeout: 120_000 }, async () => {
   await using brokers = await BrokerProcesses.start(1);
   const data = brokers.dataDirectoryOf(1);
-  await ask(brokers, 1, 'POST', '/v1/topics', { name: 'orders', partitions: 1, settings: { 'segment.bytes': 1024 * 1024 } });
+  await ask(brokers, 1, 'POST', '/v1/topics', { name: 'orders', partitions: 1, config: { 'segment.bytes': 1024 * 1024 } });
   for (const value of ['a'.repeat(600_000), 'b'.repeat(600_000)]) await ask(brokers, 1, 'POST', '/v1/topics/orders/records', [{ value }]);
   await ask(brokers, 1, 'DELETE', '/v1/topics/orders/records?partition=0&before=1');
   await brokers.kill(1, 'SIGTERM');

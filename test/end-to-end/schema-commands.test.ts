@@ -135,7 +135,7 @@ describe('the schema commands', { timeout: 60_000 }, () => {
 
   test('--topic means the subject in the context of the topic', async () => {
     await schema('register orders-value order.avsc');
-    await cluster.createTopics({ orders: { configs: { 'confluent.schema.validation.context.name': '.prod' } } });
+    await cluster.createTopics({ orders: { config: { 'confluent.schema.validation.context.name': '.prod' } } });
 
     expect((await schema('register --topic=orders proto/shop/payment.proto')).output).toMatch(/:\.prod:shop.*\n.* of :\.prod:orders-value/);
     for (const words of ['check proto/shop/payment.proto', 'get', 'config --compatibility=FULL', 'delete --permanent --yes'])
@@ -191,7 +191,7 @@ describe('the schema commands', { timeout: 60_000 }, () => {
   test('register in the topic of another registry only after takeover', async () => {
     const key = JSON.stringify({ keytype: 'SCHEMA', subject: 'old', version: 1, magic: 1 });
     const value = { subject: 'old', version: 1, id: 7, schema: '"int"', deleted: false };
-    await cluster.createTopics({ _schemas: { configs: { 'cleanup.policy': 'compact' }, records: [{ key, value }] } });
+    await cluster.createTopics({ _schemas: { config: { 'cleanup.policy': 'compact' }, records: [{ key, value }] } });
     expect(await schema('register new order.avsc')).toMatchObject({ code: 1, errors: expect.stringContaining('takeover') });
 
     expect(await schema('takeover --yes')).toMatchObject({ code: 0 });

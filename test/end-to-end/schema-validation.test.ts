@@ -17,8 +17,8 @@ test('the leader validates with a schema that another broker has just registered
   });
   const write = (...records: object[]) => send('POST', '/v1/topics/orders/records', records);
   // Each broker leads one partition.
-  await send('POST', '/v1/topics', { name: 'orders', partitions: 2, settings: { 'value.payload.validation': 'true' } });
-  expect((await send('GET', '/v1/topics/orders/settings')).text).toContain('"key.payload.validation"');
+  await send('POST', '/v1/topics', { name: 'orders', partitions: 2, config: { 'value.payload.validation': 'true' } });
+  expect((await send('GET', '/v1/topics/orders/config')).text).toContain('"key.payload.validation"');
   const good = [record(0, '\x06tea'), record(1, '\x06tea')];
   expect((await write(...good)).text).toContain('2 records of 2 failed');
 

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from typing_extensions import Self, Unpack
 
 Topics = Union[Sequence[str], Mapping[str, Union[int, Mapping[str, Any]]]]
-"""Topic names, or for each name the number of partitions or a dict: `{"orders": 3, "bills": {"configs": {...}}}`."""
+"""Topic names, or for each name the number of partitions or a dict: `{"orders": 3, "bills": {"config": {...}}}`."""
 
 _Schema = Union[str, "os.PathLike[str]", Mapping[str, Any]]
 Schemas = Mapping[str, Union[_Schema, Sequence[_Schema]]]
@@ -289,7 +289,7 @@ class KafkaCluster:
         try:
             self._running().call(command, **arguments)
         except ClusterError as error:
-            if error.code != "TimeoutError":
+            if error.code != "TIMEOUT":
                 raise
             raise timeout_error(str(error), method) from None
 

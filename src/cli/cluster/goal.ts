@@ -63,7 +63,7 @@ export function replicationGoal(topic: string, replicationFactor: number | undef
   return {
     request: { replicationFactors: [{ topic, replicationFactor: replicationFactor ?? 1 }] },
     name: `the change of the replication factor of ${topic}`,
-    command: commandLine`topic alter ${topic} --replicas=${replicationFactor ?? 'COUNT'}`,
+    command: commandLine`topic alter ${topic} --replication-factor=${replicationFactor ?? 'COUNT'}`,
     reachedMessage: (wasAlready) =>
       `${topic} ${wasAlready ? 'already ' : ''}has ${pluralize(replicationFactor!, 'replica')} of each partition.`,
     pending: (progress) => (find(progress) !== undefined && find(progress)?.replicationFactor === replicationFactor ? 'all' : 'none'),

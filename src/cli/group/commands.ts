@@ -50,8 +50,7 @@ function addGroupResetCommand(group: Command): void {
     .option('--by-duration <duration>', 'to the first record of the last 90s, 1h30m, P1D or another duration')
     .option('--to-current', 'to the committed offset, or the end if there is none')
     .option('--from-file <file>', 'to the offsets in a file with lines of topic,partition,offset')
-    .option('--dry-run', 'change nothing (the default)')
-    .option('--execute', 'apply the changes')
+    .changesOnlyWithExecute('commit the new offsets')
     .option('--export', 'print the plan as lines of topic,partition,offset for --from-file')
     .addHelpText(
       'after',

@@ -165,7 +165,10 @@ describe('group commands with a running broker', { timeout: 60_000 }, () => {
   test.each([
     { args: ['reset', 'x', '--topic=orders'], error: 'Choose the new offsets with one of' },
     { args: ['reset', 'x', '--to-latest'], error: 'No topics are selected' },
-    { args: ['reset', 'x', '--topic=orders', '--to-latest', '--execute', '--dry-run'], error: 'mutually exclusive' },
+    {
+      args: ['reset', 'x', '--topic=orders', '--to-latest', '--execute', '--dry-run'],
+      error: "'--dry-run' cannot be used with option '--execute'",
+    },
     { args: ['reset', 'x', '--from-file=/nowhere'], error: '--from-file=/nowhere: cannot read the file' },
     { args: ['describe'], error: "missing required argument 'name'" },
   ])('the command group $args exits with code 2: $error', async ({ args, error }) => {

@@ -20,14 +20,11 @@ import { type ResetScopeFlags, type ResetTargetFlags, readResetScope, readResetT
 
 export interface GroupResetFlags extends AdminFlags, ResetScopeFlags, ResetTargetFlags {
   execute?: boolean;
-  dryRun?: boolean;
   export?: boolean;
 }
 
 /** `group reset`: changes the committed offsets of a group. Without --execute, it only prints the new offsets. */
 export async function groupReset(groupId: string, flags: GroupResetFlags): Promise<ExitCode> {
-  if (flags.execute && flags.dryRun)
-    throw new CliError('--execute and --dry-run are mutually exclusive. Remove one of the two.', exitCodes.usage);
   const { disk, clock } = nodePlatform();
   const target = readResetTarget(flags, groupId, clock.now(), (path) => {
     try {

@@ -13,7 +13,7 @@ export function addQuorumCommands(program: Command): void {
     .command('recover')
     .description('recover a cluster that has lost a majority of its voters, from the data directory of a stopped broker')
     .requiredOption('--data <dir>', 'the data directory of the broker')
-    .option('--execute', 'make this broker the only voter; without this option the command changes nothing')
+    .changesOnlyWithExecute('make this broker the only voter')
     .option('--json', 'print one line of JSON, for scripts')
     .addHelpText(
       'after',

@@ -1,14 +1,5 @@
 import { createInterface } from 'node:readline';
-import {
-  type ClusterOptions,
-  type Fault,
-  type Injection,
-  type KafkaCluster,
-  KafkaError,
-  type Schemas,
-  startCluster,
-  type Topics,
-} from '#embed';
+import { type ClusterOptions, type Fault, type Injection, type KafkaCluster, type Schemas, startCluster, type Topics } from '#embed';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { printJson } from '../print.ts';
 
@@ -92,8 +83,8 @@ export async function runTestCluster(): Promise<ExitCode> {
   return exitCodes.ok;
 }
 
-function printError(error: Error, id?: unknown): void {
-  printJson({ id, error: { code: error instanceof KafkaError ? error.errorName : error.name, message: error.message } });
+function printError({ code, message }: Error & { code?: string }, id?: unknown): void {
+  printJson({ id, error: { code, message } });
 }
 
 /** Seed records and settings may contain 64-bit integers. */

@@ -21,7 +21,7 @@ test('test-cluster answers each line, continues after errors, and exits when std
   const lines = program.output.trim().split('\n');
   expect(lines.map((line) => JSON.parse(line))).toMatchObject([
     { id: 1, error: { message: expect.stringContaining('not running') } },
-    { id: 2, error: { code: 'OptionError', message: expect.stringContaining('brokers=0') } },
+    { id: 2, error: { code: 'INVALID_OPTION', message: expect.stringContaining('brokers=0') } },
     {
       id: 3,
       result: {
@@ -35,7 +35,7 @@ test('test-cluster answers each line, continues after errors, and exits when std
     { id: 6, result: {} },
     { id: 7, error: { code: 'TOPIC_ALREADY_EXISTS' } },
     { id: 8, error: { message: expect.stringContaining('Unknown command "é\u009b"') } },
-    { error: { code: 'SyntaxError' } },
+    { error: { message: expect.stringContaining('JSON') } },
   ]);
 });
 

@@ -8,22 +8,23 @@ import { requireTopic } from '../common/require-topic.ts';
 import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
-import { maxPartitionCount, parseCountFlag, parseReplicasFlags, type ReplicasFlags } from './count-flag.ts';
+import { maxPartitionCount, parseCountFlag, parseReplicationFactor } from './count-flag.ts';
 
-export interface TopicAlterFlags extends GoalFlags, ReplicasFlags {
+export interface TopicAlterFlags extends GoalFlags {
   partitions?: string;
+  replicationFactor?: string;
 }
 
 const alterTimeoutMs = 25_000;
 
 /** `topic alter`: increases the number of partitions of a topic, changes its replication factor, or both. */
 export async function topicAlter(name: string, flags: TopicAlterFlags): Promise<ExitCode> {
-  const replicas = parseReplicasFlags(flags);
+  const replicas = parseReplicationFactor(flags.replicationFactor);
   const partitions = flags.partitions === undefined ? undefined : parseCountFlag('--partitions', flags.partitions, maxPartitionCount);
   if (partitions !== undefined && flags.cancel) throw new UsageError('--partitions', partitions, 'cannot be combined with --cancel');
   const goal = replicas !== undefined || flags.cancel ? replicationGoal(name, replicas) : undefined;
   if (goal === undefined && partitions === undefined)
-    throw new CliError('Nothing to change. Add --partitions or --replicas.', exitCodes.usage);
+    throw new CliError('Nothing to change. Add --partitions or --replication-factor.', exitCodes.usage);
   const run = async (cluster: Cluster) => {
     const before = (await requireTopic(cluster, name)).partitions.length;
     // A repeated command with both flags must get to its goal.

@@ -1,4 +1,3 @@
-import { Option } from 'commander';
 import { addGoalOptions, goalHelp } from '../cluster/commands.ts';
 import { addClusterOptions, collectValues, examplesHelp, yesOption } from '../common/command-help.ts';
 import type { Command } from '../parser.ts';
@@ -45,7 +44,6 @@ ${examplesHelp('topic describe', 'topic describe orders payments')}`,
   addClusterOptions(topic.command('create <name>').description('create a topic and wait until it is ready'))
     .option('-p, --partitions <N>', 'number of partitions (default: num.partitions of the cluster)')
     .option('-r, --replication-factor <N>', 'replication factor (default: default.replication.factor of the cluster)')
-    .addOption(new Option('--replicas <N>', 'same as --replication-factor').conflicts('replicationFactor'))
     .option('--config <name=value>', 'topic setting (repeatable)', collectValues)
     .option('--if-not-exists', 'succeed if the topic exists, without changing it')
     .addHelpText('after', examplesHelp('topic create orders --partitions=6 --replication-factor=3 --config retention.ms=7d'))
@@ -55,16 +53,15 @@ ${examplesHelp('topic describe', 'topic describe orders payments')}`,
       .command('alter <name>')
       .description('increase the number of partitions of a topic, or change its replication factor')
       .option('-p, --partitions <N>', 'new number of partitions')
-      .option('--replicas <N>', 'new replication factor')
-      .addOption(new Option('-r, --replication-factor <N>', 'same as --replicas').conflicts('replicas')),
+      .option('-r, --replication-factor <N>', 'new replication factor'),
   )
     .addHelpText(
       'after',
       `
 Existing records stay in their partitions. New records can go to other partitions than older ones with the same key.
 To change settings such as retention.ms, use "config set topic".
---replicas copies records to other brokers. ${goalHelp}
-${examplesHelp('topic alter orders --partitions=12', 'topic alter orders --replicas=3')}`,
+--replication-factor copies records to other brokers. ${goalHelp}
+${examplesHelp('topic alter orders --partitions=12', 'topic alter orders --replication-factor=3')}`,
     )
     .runs(async () => (await import('./alter.ts')).topicAlter);
   addClusterOptions(topic.command('empty <name>').description('delete all records of a topic, and keep the topic'))
@@ -84,7 +81,7 @@ ${examplesHelp('topic alter orders --partitions=12', 'topic alter orders --repli
   addClusterOptions(topic.command('recover [name]').description('bring back leaderless or damaged partitions (default: of all topics)'))
     .option('-p, --partition <N>', 'recover only this partition')
     .option('--elect <broker>', 'elect the replica on this broker (default: highest leader epoch, then longest log)')
-    .option('--execute', 'elect, and give up damaged offsets; without this option the command changes nothing')
+    .changesOnlyWithExecute('elect, and give up damaged offsets')
     .option('--plan <id>', 'the id that the dry run has printed; --execute fails if the situation has changed since')
     .addHelpText(
       'after',
@@ -126,10 +123,9 @@ ${examplesHelp('topic copy orders --to=localhost:9092', 'topic copy orders --to=
 /** Adds `topic export`. */
 function addTopicExportCommand(topic: Command): void {
   addClusterOptions(
-    topic.command('export <topic>').description('write the records to a Parquet or NDJSON file, with columns from the schema'),
+    topic.command('export <topic> [file]').description('write the records to a Parquet or NDJSON file, with columns from the schema'),
   )
-    .option('-o, --output <file>', 'file to write (default: NDJSON on stdout)')
-    .option('--format <format>', 'parquet or ndjson (default: by the extension of the file)')
+    .option('-o, --output <format>', 'parquet or ndjson (default: by the extension of the file)')
     .option('--overwrite', 'replace the file if it exists')
     .option('-p, --partition <n,...>', 'only these partitions')
     .option('--offset <position>', 'where to start, see below (default: beginning)')
@@ -142,9 +138,10 @@ function addTopicExportCommand(topic: Command): void {
     .addHelpText(
       'after',
       `
+Without a file, the command prints NDJSON.
 The file appears only when it is complete. --resume=NAME commits the end of each file as the offsets of the group NAME. With it, Ctrl-C
 completes the file with the records so far.
-${positionHelp}${examplesHelp('topic export orders --output=orders.parquet', 'topic export orders --offset=@2026-11-25T08:30:00', 'topic export orders --output=orders-1.parquet --resume=lake')}`,
+${positionHelp}${examplesHelp('topic export orders orders.parquet', 'topic export orders --offset=@2026-11-25T08:30:00', 'topic export orders orders-1.parquet --resume=lake')}`,
     )
     .runs(async () => (await import('./export.ts')).runExport);
 }
@@ -152,8 +149,7 @@ ${positionHelp}${examplesHelp('topic export orders --output=orders.parquet', 'to
 /** Adds `topic resend`. */
 function addTopicResendCommand(topic: Command): void {
   addClusterOptions(topic.command('resend <topic> [offsets...]').description('send dead letters back to their original topics'))
-    .option('--execute', 'write the records')
-    .addOption(new Option('--dry-run', 'only show what would be written (default)').conflicts('execute'))
+    .changesOnlyWithExecute('write the records')
     .option('-c, --count <N>', 'stop after this many dead letters')
     .option('--again', 'include dead letters that were resent before')
     .option('--allow-topics <names>', 'topics that may get records, besides those that the share groups of this topic read')

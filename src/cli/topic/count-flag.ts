@@ -12,14 +12,7 @@ export function parseCountFlag(flag: string, text: string, max: number): number 
   return count;
 }
 
-/** The two names of the flag for a replication factor. */
-export interface ReplicasFlags {
-  replicas?: string;
-  replicationFactor?: string;
-}
-
-/** Parses `--replicas` or `--replication-factor`; undefined without both. @throws UsageError */
-export function parseReplicasFlags({ replicas, replicationFactor }: ReplicasFlags): number | undefined {
-  const [flag, text] = replicas === undefined ? ['--replication-factor', replicationFactor] : ['--replicas', replicas];
-  return text === undefined ? undefined : parseCountFlag(flag, text, maxReplicationFactor);
+/** Parses `--replication-factor`; undefined without it. @throws UsageError */
+export function parseReplicationFactor(text: string | undefined): number | undefined {
+  return text === undefined ? undefined : parseCountFlag('--replication-factor', text, maxReplicationFactor);
 }

@@ -6,10 +6,11 @@ import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
 import { parseSettingArgument } from '../setting-argument.ts';
-import { maxPartitionCount, parseCountFlag, parseReplicasFlags, type ReplicasFlags } from './count-flag.ts';
+import { maxPartitionCount, parseCountFlag, parseReplicationFactor } from './count-flag.ts';
 
-export interface TopicCreateFlags extends AdminFlags, ReplicasFlags {
+export interface TopicCreateFlags extends AdminFlags {
   partitions?: string;
+  replicationFactor?: string;
   config?: string[];
   ifNotExists?: boolean;
 }
@@ -22,7 +23,7 @@ const clusterDefault = -1;
 export async function topicCreate(name: string, flags: TopicCreateFlags): Promise<ExitCode> {
   const numPartitions =
     flags.partitions === undefined ? clusterDefault : parseCountFlag('--partitions', flags.partitions, maxPartitionCount);
-  const replicationFactor = parseReplicasFlags(flags) ?? clusterDefault;
+  const replicationFactor = parseReplicationFactor(flags.replicationFactor) ?? clusterDefault;
   const configs = (flags.config ?? [])
     .map((flag) => parseSettingArgument(flag, 'retention.ms=7d', '--config'))
     .map(([name, value]) => ({ name, value }));

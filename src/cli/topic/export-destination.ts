@@ -1,5 +1,6 @@
 import { type Disk, DiskError, directoryOf } from '#platform';
-import { CliError, UsageError } from '../cli-error.ts';
+import { CliError } from '../cli-error.ts';
+import { exitCodes } from '../exit-codes.ts';
 import { ByteSink } from '../records/byte-sink.ts';
 
 /** Receives the bytes of an export. */
@@ -27,7 +28,8 @@ export function toStandardOutput(): Destination {
 export function toFile(disk: Disk, path: string, { mayOverwrite }: { readonly mayOverwrite: boolean }): Destination {
   const checkPath = () => {
     const kind = disk.stat(path)?.kind;
-    if (kind === 'directory' || /^\/dev\/(fd\/)?[^/]+$/.test(path)) throw new UsageError('--output', path, 'is not a regular file');
+    if (kind === 'directory' || /^\/dev\/(fd\/)?[^/]+$/.test(path))
+      throw new CliError(`${path} is not a regular file. Name a file, or none for stdout.`, exitCodes.usage);
     if (kind !== undefined && !mayOverwrite) throw new CliError(`${path} already exists. Choose another name, or add --overwrite.`);
   };
   checkPath();

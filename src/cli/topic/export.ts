@@ -15,7 +15,7 @@ import { type ExportFormat, ExportSchemas, exportFormats, RowWriter } from '#cli
 import { pluralize } from '#notation';
 import { ignoreError, nodePlatform } from '#platform';
 import { type LogRecord, minOffset } from '#protocol';
-import { UsageError } from '../cli-error.ts';
+import { CliError, UsageError } from '../cli-error.ts';
 import { progressBar } from '../common/progress.ts';
 import { requireTopic } from '../common/require-topic.ts';
 import { withCluster } from '../common/with-cluster.ts';
@@ -29,7 +29,6 @@ import { connectToSchemas } from '../records/record-schemas.ts';
 import { StopRequest } from '../records/stop-request.ts';
 import { type Destination, explainDiskError, toFile, toStandardOutput } from './export-destination.ts';
 
-/** `output` is a file, and `format` its format. */
 export interface ExportFlags extends ConsumeFlags {
   overwrite?: boolean;
   resume?: string;
@@ -40,19 +39,22 @@ interface Export {
   readonly topic: KnownTopic;
   readonly plan: ConsumePlan;
   readonly flags: ExportFlags;
+  /** Undefined for stdout. */
+  readonly path: string | undefined;
   readonly schemas: ExportSchemas;
   readonly writer: RowWriter;
   readonly destination: Destination;
 }
 
 const formatsByExtension: Readonly<Record<string, ExportFormat>> = { '.parquet': 'parquet', '.ndjson': 'ndjson', '.jsonl': 'ndjson' };
+const addFile = 'Write the name of the file after the topic';
 
 /** `topic export`: writes the records of a topic as rows. */
-export async function runExport(name: string, flags: ExportFlags): Promise<ExitCode> {
-  const { output: path, format: _, ...rangeFlags } = flags;
-  const format = chooseFormat(flags);
+export async function runExport(name: string, path: string | undefined, flags: ExportFlags): Promise<ExitCode> {
+  const { output, ...rangeFlags } = flags;
+  const format = chooseFormat(output, path);
   const plan = readConsumeFlags({ ...rangeFlags, exit: true }, { at: 'beginning' });
-  if (flags.resume !== undefined && path === undefined) throw new UsageError('--resume', flags.resume, 'needs a file', 'Add --output');
+  if (flags.resume !== undefined && path === undefined) throw new UsageError('--resume', flags.resume, 'needs a file', addFile);
   let opened: Destination | undefined;
   try {
     const mayOverwrite = flags.overwrite === true;
@@ -66,7 +68,7 @@ export async function runExport(name: string, flags: ExportFlags): Promise<ExitC
       const access: SchemaAccess = connectToSchemas(cluster, credentials, flags);
       const schemas = new ExportSchemas(name, flags.decode === false ? { ...access, hasRegistry: () => false } : access);
       const writer = new RowWriter({ format, destination, findTypes: (records) => schemas.findTypes(records) });
-      return exportTopic({ cluster, topic, plan, flags, schemas, writer, destination });
+      return exportTopic({ cluster, topic, plan, flags, path, schemas, writer, destination });
     });
   } catch (error) {
     if (error instanceof OutputClosedError) return exitCodes.ok;
@@ -76,22 +78,23 @@ export async function runExport(name: string, flags: ExportFlags): Promise<ExitC
   }
 }
 
-function chooseFormat({ output, format: given }: ExportFlags): ExportFormat {
+function chooseFormat(given: string | undefined, path: string | undefined): ExportFormat {
   if (given === undefined) {
-    const format = output === undefined ? 'ndjson' : formatsByExtension[extname(output).toLowerCase()];
+    const format = path === undefined ? 'ndjson' : formatsByExtension[extname(path).toLowerCase()];
     if (format === undefined)
-      throw new UsageError('--output', output!, 'has an unknown extension', 'Add --format=parquet or --format=ndjson');
+      throw new CliError(`The file ${path} has an unknown extension. Add --output=parquet or --output=ndjson.`, exitCodes.usage);
     return format;
   }
   const format = exportFormats.find((known) => known === given);
-  if (format === undefined) throw new UsageError('--format', given, 'unknown format', `Use ${exportFormats.join(' or ')}`);
-  if (format === 'parquet' && output === undefined) throw new UsageError('--format', given, 'needs a file', 'Add --output');
+  if (format === undefined)
+    throw new UsageError('--output', given, `must be ${exportFormats.join(' or ')}`, path === undefined ? addFile : undefined);
+  if (format === 'parquet' && path === undefined) throw new UsageError('--output', given, 'needs a file', addFile);
   return format;
 }
 
 async function exportTopic(work: Export): Promise<ExitCode> {
-  const { cluster, topic, plan, flags, writer, destination } = work;
-  const { output: path, resume } = flags;
+  const { cluster, topic, plan, flags, path, writer, destination } = work;
+  const { resume } = flags;
   const ranges = await findRanges(work);
   const stopsAtStableOffset = plan.until?.at === 'end' && plan.isolation === 'read_committed';
   const openTransactions = stopsAtStableOffset ? await describeOpenTransactions(cluster, topic, ranges) : undefined;
@@ -124,11 +127,11 @@ async function findRanges({ cluster, topic, plan, flags: { resume } }: Export): 
 
 /** @returns the offset after the last exported record of each partition */
 async function readRanges(work: Export, ranges: readonly ReadRange[], stopped: Promise<unknown>): Promise<Map<number, bigint>> {
-  const { cluster, topic, plan, flags, schemas, writer } = work;
+  const { cluster, topic, plan, path, schemas, writer } = work;
   const positions = new Map(ranges.map(({ partition, from }) => [partition, from]));
   const ends = new Map(ranges.map(({ partition, until }) => [partition, until!]));
   const total = plan.count ?? ranges.reduce((sum, { from, until }) => sum + Number(until! - from), 0);
-  const isShownOnTerminal = flags.output === undefined && process.stdout.isTTY;
+  const isShownOnTerminal = path === undefined && process.stdout.isTTY;
   const progress = await progressBar(topic.name, isShownOnTerminal ? 0 : total);
   let offsets = 0;
   const deliver = async (partition: number, { records, nextOffset }: ReadBatch): Promise<void> => {
@@ -153,23 +156,23 @@ async function readRanges(work: Export, ranges: readonly ReadRange[], stopped: P
 }
 
 /** The file comes first, so a crash between the two steps repeats records, and skips none. */
-async function saveProgress({ cluster, topic, flags }: Export, group: string, positions: ReadonlyMap<number, bigint>): Promise<void> {
+async function saveProgress({ cluster, topic, path }: Export, group: string, positions: ReadonlyMap<number, bigint>): Promise<void> {
   const offsets = Array.from(positions, ([partition, offset]) => ({ topic: topic.name, partition, offset }));
   try {
     await commitAsNonMember(cluster, group, offsets);
   } catch (error) {
-    printNotice(`${flags.output} is complete, but the group ${group} may lack its offsets. The next export then repeats its records.`);
+    printNotice(`${path} is complete, but the group ${group} may lack its offsets. The next export then repeats its records.`);
     throw error;
   }
 }
 
-function report({ topic, flags: { output, json }, writer: { count, errors, firstError } }: Export, isComplete: boolean): void {
+function report({ topic, path, flags: { json }, writer: { count, errors, firstError } }: Export, isComplete: boolean): void {
   if (firstError !== undefined)
     printNotice(
       `warning: the column "error" is set for ${pluralize(errors, 'record')}, first at offset ${firstError.offset} of ${topic.name}-${firstError.partition}. ${firstError.message}`,
     );
-  if (output === undefined) return;
-  printNotice(`Exported ${pluralize(count, 'record')} of ${topic.name} to ${output}.`);
-  if (!isComplete) printNotice('Interrupted. To continue, run the same command with another --output.');
-  if (json) printJson({ topic: topic.name, file: output, exported: count, errors, complete: isComplete });
+  if (path === undefined) return;
+  printNotice(`Exported ${pluralize(count, 'record')} of ${topic.name} to ${path}.`);
+  if (!isComplete) printNotice('Interrupted. To continue, run the same command with another file.');
+  if (json) printJson({ topic: topic.name, file: path, exported: count, errors, complete: isComplete });
 }

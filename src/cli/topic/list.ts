@@ -35,7 +35,7 @@ async function printTable(flags: TopicListFlags): Promise<number> {
     // The keys are those of GET /v1/topics.
     const rows = topics.map(({ isInternal, replicationFactor, ...topic }) => ({
       ...topic,
-      replicas: replicationFactor,
+      replicationFactor,
       internal: isInternal,
     }));
     print(`${exactJson(rows)}\n`);

@@ -25,7 +25,7 @@ export interface BrokerReachability {
   readonly reason?: string;
   /** Whether TLS or the login failed. The reason then says what to do. */
   readonly isSecurityError?: boolean;
-  /** False in Apache Kafka, where `cluster retire`, `cluster balance` and `topic alter --replicas` do not work. */
+  /** False in Apache Kafka, where `cluster retire`, `cluster balance` and `topic alter --replication-factor` do not work. */
   readonly supportsGoals?: boolean;
 }
 
@@ -165,7 +165,7 @@ function replicationFactorFindings(partitions: readonly PartitionStatus[], broke
       what: 'Replication factor',
       level: 'warn',
       seen: `${listNames(topics)} with fewer than ${expected} replicas in a cluster of ${brokers} brokers`,
-      advice: `Unless this is intended, run \`${commandLine`topic alter TOPIC --replicas=${expected}`}\`, or \`kafka-lite-cluster cluster balance\` for internal topics.`,
+      advice: `Unless this is intended, run \`${commandLine`topic alter TOPIC --replication-factor=${expected}`}\`, or \`kafka-lite-cluster cluster balance\` for internal topics.`,
       kafkaAdvice: 'Unless this is intended, add replicas with kafka-reassign-partitions.sh.',
     },
   ];

@@ -73,6 +73,21 @@ export type LogDir = {
   replicas: number;
 };
 
+export type ConfigEntry = {
+  name: string;
+  /** `null` for secrets, and if there is no value */
+  value: string | null;
+  /** Value that applies after a reset */
+  default: string | null;
+  /** Where the value was set: `topic`, `group`, `broker`, `all brokers`, `file or flag`, or `default` */
+  source: string | null;
+  /** Whether a change needs a restart of the broker */
+  readOnly: boolean;
+  /** Whether the value is a secret */
+  sensitive: boolean;
+  documentation: string | null;
+};
+
 export type BrokerMetrics = {
   broker: number;
   /** Milliseconds since 1970 */
@@ -103,21 +118,6 @@ export type BrokerMetrics = {
     /** Number of requests by latency */
     latencies: number[];
   }[];
-};
-
-export type Setting = {
-  name: string;
-  /** `null` for secrets, and if there is no value */
-  value: string | null;
-  /** Value that applies after a reset */
-  default: string | null;
-  /** Where the value was set: `topic`, `group`, `broker`, `all brokers`, `file or flag`, or `default` */
-  source: string | null;
-  /** Whether a change needs a restart of the broker */
-  readOnly: boolean;
-  /** Whether the value is a secret */
-  sensitive: boolean;
-  documentation: string | null;
 };
 
 export type Client = {
@@ -228,9 +228,9 @@ export type Goals = {
   /** Whether the controller is balancing the cluster */
   balance: boolean;
   /** Replication factors that are not reached yet */
-  replicas: {
+  replicationFactors: {
     topic: string;
-    replicas: number;
+    replicationFactor: number;
   }[];
   /** Number of partitions whose replicas or preferred leader must change */
   remainingMoves: number;
@@ -596,8 +596,8 @@ export type Topic = {
   internal: boolean;
   /** Number of partitions */
   partitions: number;
-  /** Replication factor */
-  replicas: number;
+  /** Number of replicas of each partition */
+  replicationFactor: number;
   partitionsWithoutLeader: number;
   partitionsUnderReplicated: number;
   /** Number of offsets from the earliest to the latest one. `null` while a partition has no leader. Only with `totals=true` */
@@ -608,7 +608,7 @@ export type Topic = {
   bytes?: Int64 | null;
 };
 
-export type NewTopicSetting = {
+export type NewTopicConfigEntry = {
   name: string;
   value: string | null;
   documentation: string | null;
@@ -846,12 +846,12 @@ export interface RouteMethods {
    *
    * The response is the plan for all goals together. It does not wait for the moves: watch them with `GET /v1/goals`. Not available in a gateway.
    */
-  changeReplicas(input: {
+  changeReplicationFactor(input: {
     topic: string;
     /** Return the plan, but change nothing */
     dryRun?: boolean;
     /** New replication factor */
-    replicas: number;
+    replicationFactor: number;
     /** Bytes per second that each broker may copy until all goals are reached, at least 1,024. Default: `replica.move.throttled.rate` */
     throttledRate?: number;
   }, options?: RequestOptions): Promise<Plan>;
@@ -860,7 +860,7 @@ export interface RouteMethods {
    *
    * Running moves are reverted, and completed ones stay. The response is the plan for the other goals. Not available in a gateway.
    */
-  cancelReplicasChange(input: {
+  cancelReplicationFactorChange(input: {
     topic: string;
     /** Return the plan, but change nothing */
     dryRun?: boolean;
@@ -903,7 +903,7 @@ export interface RouteMethods {
     }[];
   }>;
   /**
-   * Read counters, memory and latencies of a broker.
+   * Read counters, memory and latencies of a broker (experimental).
    *
    * All counters start at 0 when the broker starts. Compare two responses to compute rates and quantiles. Not available in a gateway.
    */
@@ -911,7 +911,7 @@ export interface RouteMethods {
     broker: number;
   }, options?: RequestOptions): Promise<BrokerMetrics>;
   /**
-   * List the connections of Kafka clients, with their recent errors.
+   * List the connections of Kafka clients, with their recent errors (experimental).
    *
    * Connections with recent errors come first, even if they are closed. The others follow, newest first. `limit` applies to open and closed connections separately. Connections between brokers are not listed. Not available in a gateway.
    */
@@ -931,7 +931,7 @@ export interface RouteMethods {
     unreachable: number[];
   }>;
   /**
-   * List recent events: new leaders, new controllers, changes of broker states, and rebalances.
+   * List recent events: new leaders, new controllers, changes of broker states, and rebalances (experimental).
    *
    * The brokers keep events only while someone reads them: from the first request until a minute after the last one. Not available in a gateway.
    */
@@ -945,7 +945,7 @@ export interface RouteMethods {
     next: string;
   }>;
   /**
-   * Read the throughput, latency and resource use of the last hour, and list the busiest topics.
+   * Read the throughput, latency and resource use of the last hour, and list the busiest topics (experimental).
    *
    * Each broker keeps its history in memory, so a restart deletes it. Not available in a gateway.
    */
@@ -1024,19 +1024,19 @@ export interface RouteMethods {
     name: string;
     /** Default: `num.partitions` */
     partitions?: number;
-    /** Replication factor. Default: `default.replication.factor` */
-    replicas?: number;
+    /** Default: `default.replication.factor` */
+    replicationFactor?: number;
     /** New values by name, such as `{"retention.ms":"3600000"}`. Durations and sizes can have a unit, as in `7d` or `1GiB`. `null` resets a setting to its default */
-    settings?: Record<string, string | number | boolean | null>;
+    config?: Record<string, string | number | boolean | null>;
   }, options?: RequestOptions): Promise<{
     name: string;
     id: string;
     /** Number of partitions */
     partitions: number;
-    /** Replication factor */
-    replicas: number;
+    /** Number of replicas of each partition */
+    replicationFactor: number;
     /** All settings that the topic would have. Only with `dryRun=true` */
-    settings?: NewTopicSetting[];
+    config?: NewTopicConfigEntry[];
   }>;
   /** Describe a topic. */
   getTopic(input: {
@@ -1055,7 +1055,7 @@ export interface RouteMethods {
     dryRun?: boolean;
     partitions?: number;
     /** New values by name, such as `{"retention.ms":"3600000"}`. Durations and sizes can have a unit, as in `7d` or `1GiB`. `null` resets a setting to its default */
-    settings?: Record<string, string | number | boolean | null>;
+    config?: Record<string, string | number | boolean | null>;
   }, options?: RequestOptions): Promise<Topic>;
   /** Delete a topic with all its records. */
   deleteTopic(input: {
@@ -1105,82 +1105,82 @@ export interface RouteMethods {
     next: string | null;
   }>;
   /** List the settings of a topic. */
-  getTopicSettings(input: {
+  getTopicConfig(input: {
     topic: string;
     /** Omit settings that have their default value */
     changed?: boolean;
   }, options?: RequestOptions): Promise<{
-    settings: Setting[];
+    config: ConfigEntry[];
   }>;
   /**
    * Change settings of a topic.
    *
    * All settings in the request change, or none.
    */
-  updateTopicSettings(input: {
+  updateTopicConfig(input: {
     topic: string;
     /** Check the request, but change nothing */
     dryRun?: boolean;
     /** New values by name, such as `{"retention.ms":"3600000"}`. Durations and sizes can have a unit, as in `7d` or `1GiB`. `null` resets a setting to its default */
-    settings: Record<string, string | number | boolean | null>;
+    config: Record<string, string | number | boolean | null>;
   }, options?: RequestOptions): Promise<void>;
   /** List the settings of a group. */
-  getGroupSettings(input: {
+  getGroupConfig(input: {
     group: string;
     /** Omit settings that have their default value */
     changed?: boolean;
   }, options?: RequestOptions): Promise<{
-    settings: Setting[];
+    config: ConfigEntry[];
   }>;
   /**
    * Change settings of a group.
    *
    * All settings in the request change, or none.
    */
-  updateGroupSettings(input: {
+  updateGroupConfig(input: {
     group: string;
     /** Check the request, but change nothing */
     dryRun?: boolean;
     /** New values by name, such as `{"consumer.session.timeout.ms":"50000"}`. Durations and sizes can have a unit, as in `7d` or `1GiB`. `null` resets a setting to its default */
-    settings: Record<string, string | number | boolean | null>;
+    config: Record<string, string | number | boolean | null>;
   }, options?: RequestOptions): Promise<void>;
   /** List the settings of a broker. */
-  getBrokerSettings(input: {
+  getBrokerConfig(input: {
     broker: string;
     /** Omit settings that have their default value */
     changed?: boolean;
   }, options?: RequestOptions): Promise<{
-    settings: Setting[];
+    config: ConfigEntry[];
   }>;
   /**
    * Change settings of a broker.
    *
    * All settings in the request change, or none.
    */
-  updateBrokerSettings(input: {
+  updateBrokerConfig(input: {
     broker: string;
     /** Check the request, but change nothing */
     dryRun?: boolean;
     /** New values by name, such as `{"log.retention.ms":"3600000"}`. Durations and sizes can have a unit, as in `7d` or `1GiB`. `null` resets a setting to its default */
-    settings: Record<string, string | number | boolean | null>;
+    config: Record<string, string | number | boolean | null>;
   }, options?: RequestOptions): Promise<void>;
   /** List the settings of all brokers. */
-  getClusterSettings(input?: {
+  getClusterConfig(input?: {
     /** Omit settings that have their default value */
     changed?: boolean;
   }, options?: RequestOptions): Promise<{
-    settings: Setting[];
+    config: ConfigEntry[];
   }>;
   /**
    * Change settings of all brokers.
    *
    * All settings in the request change, or none.
    */
-  updateClusterSettings(input: {
+  updateClusterConfig(input: {
     /** Check the request, but change nothing */
     dryRun?: boolean;
     /** New values by name, such as `{"log.retention.ms":"3600000"}`. Durations and sizes can have a unit, as in `7d` or `1GiB`. `null` resets a setting to its default */
-    settings: Record<string, string | number | boolean | null>;
+    config: Record<string, string | number | boolean | null>;
   }, options?: RequestOptions): Promise<void>;
   /**
    * Write records to a topic.
@@ -1458,7 +1458,7 @@ export interface RouteMethods {
     again?: boolean;
   }, options?: RequestOptions): Promise<ResendResult>;
   /**
-   * Decode keys or values that were read as bytes.
+   * Decode keys or values that were read as bytes (experimental).
    *
    * Uses the schema that the data names, or the schema in the request. If the response would be too large, it has fewer results than `data`. Send the rest again.
    */
@@ -1485,7 +1485,7 @@ export interface RouteMethods {
     messages: string[];
   }>;
   /**
-   * Generate an example for a schema.
+   * Generate an example for a schema (experimental).
    *
    * The example is JSON that the schema can encode. To write it, send it as a value with `valueSchemaId` and `valueMessage`.
    */
@@ -1497,7 +1497,7 @@ export interface RouteMethods {
     message?: string;
   }, options?: RequestOptions): Promise<SchemaExample>;
   /**
-   * Describe the schema registry.
+   * Describe the schema registry (experimental).
    *
    * Subjects and schemas have [the routes of Confluent's registry](#registry).
    */
@@ -1916,7 +1916,7 @@ export interface RouteMethods {
     expiresAt: string;
   }>;
   /**
-   * Create a durable stream.
+   * Create a durable stream (experimental).
    *
    * Implements [Durable Streams](https://github.com/durable-streams/durable-streams) 1.0. The body contains the first messages. Options are in the headers `Stream-TTL`, `Stream-Expires-At`, `Stream-Closed` and `Stream-Forked-From`.
    */
@@ -1932,7 +1932,7 @@ export interface RouteMethods {
     body?: RequestBody;
   }, options?: RequestOptions): Promise<Response>;
   /**
-   * Append to a durable stream, or close it.
+   * Append to a durable stream, or close it (experimental).
    *
    * In a JSON stream, each element of an array is a message. `Stream-Closed: true` closes the stream. With `Producer-Id`, `Producer-Epoch` and `Producer-Seq`, a repeated request has no effect.
    */
@@ -1947,7 +1947,7 @@ export interface RouteMethods {
     body?: RequestBody;
   }, options?: RequestOptions): Promise<Response>;
   /**
-   * Read a durable stream, and follow it.
+   * Read a durable stream, and follow it (experimental).
    *
    * Returns the messages after `offset`. Continue with the header `Stream-Next-Offset`. `Stream-Up-To-Date` marks the current end, `Stream-Closed` the last response. HEAD returns only the headers.
    */
@@ -1962,7 +1962,7 @@ export interface RouteMethods {
     cursor?: string;
   }, options?: RequestOptions): Promise<Response>;
   /**
-   * Delete a durable stream.
+   * Delete a durable stream (experimental).
    *
    * Forks of the stream keep the messages that they have inherited.
    */
@@ -1972,6 +1972,7 @@ export interface RouteMethods {
   }, options?: RequestOptions): Promise<void>;
 }
 
+/** @internal */
 export const routes: Readonly<Record<string, RouteCall>> = {
   getServer: {"method":"GET","path":"/v1","result":"json"},
   getCluster: {"method":"GET","path":"/v1/cluster","result":"json"},
@@ -1982,8 +1983,8 @@ export const routes: Readonly<Record<string, RouteCall>> = {
   cancelRetirement: {"method":"DELETE","path":"/v1/goals/retire/{broker}","result":"json"},
   balanceCluster: {"method":"PUT","path":"/v1/goals/balance","body":"*","query":["dryRun"],"result":"json"},
   cancelBalance: {"method":"DELETE","path":"/v1/goals/balance","result":"json"},
-  changeReplicas: {"method":"PUT","path":"/v1/goals/replicas/{topic}","body":"*","query":["dryRun"],"result":"json"},
-  cancelReplicasChange: {"method":"DELETE","path":"/v1/goals/replicas/{topic}","result":"json"},
+  changeReplicationFactor: {"method":"PUT","path":"/v1/goals/replication-factor/{topic}","body":"*","query":["dryRun"],"result":"json"},
+  cancelReplicationFactorChange: {"method":"DELETE","path":"/v1/goals/replication-factor/{topic}","result":"json"},
   getBackup: {"method":"GET","path":"/v1/backup","result":"json"},
   getBrokerMetrics: {"method":"GET","path":"/v1/brokers/{broker}/metrics","result":"json"},
   listClients: {"method":"GET","path":"/v1/clients","result":"json"},
@@ -1999,14 +2000,14 @@ export const routes: Readonly<Record<string, RouteCall>> = {
   listPartitions: {"method":"GET","path":"/v1/topics/{topic}/partitions","result":"json"},
   deleteRecords: {"method":"DELETE","path":"/v1/topics/{topic}/records","result":"json"},
   listTopicGroups: {"method":"GET","path":"/v1/topics/{topic}/groups","result":"json"},
-  getTopicSettings: {"method":"GET","path":"/v1/topics/{topic}/settings","result":"json"},
-  updateTopicSettings: {"method":"PATCH","path":"/v1/topics/{topic}/settings","body":"settings","query":["dryRun"],"result":"nothing"},
-  getGroupSettings: {"method":"GET","path":"/v1/groups/{group}/settings","result":"json"},
-  updateGroupSettings: {"method":"PATCH","path":"/v1/groups/{group}/settings","body":"settings","query":["dryRun"],"result":"nothing"},
-  getBrokerSettings: {"method":"GET","path":"/v1/brokers/{broker}/settings","result":"json"},
-  updateBrokerSettings: {"method":"PATCH","path":"/v1/brokers/{broker}/settings","body":"settings","query":["dryRun"],"result":"nothing"},
-  getClusterSettings: {"method":"GET","path":"/v1/cluster/settings","result":"json"},
-  updateClusterSettings: {"method":"PATCH","path":"/v1/cluster/settings","body":"settings","query":["dryRun"],"result":"nothing"},
+  getTopicConfig: {"method":"GET","path":"/v1/topics/{topic}/config","result":"json"},
+  updateTopicConfig: {"method":"PATCH","path":"/v1/topics/{topic}/config","body":"config","query":["dryRun"],"result":"nothing"},
+  getGroupConfig: {"method":"GET","path":"/v1/groups/{group}/config","result":"json"},
+  updateGroupConfig: {"method":"PATCH","path":"/v1/groups/{group}/config","body":"config","query":["dryRun"],"result":"nothing"},
+  getBrokerConfig: {"method":"GET","path":"/v1/brokers/{broker}/config","result":"json"},
+  updateBrokerConfig: {"method":"PATCH","path":"/v1/brokers/{broker}/config","body":"config","query":["dryRun"],"result":"nothing"},
+  getClusterConfig: {"method":"GET","path":"/v1/cluster/config","result":"json"},
+  updateClusterConfig: {"method":"PATCH","path":"/v1/cluster/config","body":"config","query":["dryRun"],"result":"nothing"},
   writeRecords: {"method":"POST","path":"/v1/topics/{topic}/records","headers":{"idempotencyKey":"idempotency-key","ifMatch":"if-match"},"body":"records","query":["key","partition","timestamp","header","encode","valueSubject","valueVersion","valueSchemaId","valueMessage","keySubject","keyVersion","keySchemaId","keyMessage"],"result":"json"},
   readRecord: {"method":"GET","path":"/v1/topics/{topic}/partitions/{partition}/records/{offset}","result":"response"},
   readRecords: {"method":"GET","path":"/v1/topics/{topic}/records","result":"records"},

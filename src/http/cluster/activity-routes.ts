@@ -83,6 +83,7 @@ const ClusterEvent = Type.Object(
 export const activityRoutes: readonly Route[] = [
   jsonRoute({
     id: 'getBrokerMetrics',
+    isExperimental: true,
     method: 'GET',
     path: '/v1/brokers/{broker}/metrics',
     tag: 'Cluster',
@@ -126,6 +127,7 @@ export const activityRoutes: readonly Route[] = [
   }),
   jsonRoute({
     id: 'listClients',
+    isExperimental: true,
     method: 'GET',
     path: '/v1/clients',
     tag: 'Cluster',
@@ -168,6 +170,7 @@ export const activityRoutes: readonly Route[] = [
   }),
   jsonRoute({
     id: 'listEvents',
+    isExperimental: true,
     method: 'GET',
     path: '/v1/events',
     tag: 'Cluster',

@@ -60,7 +60,7 @@ export const Goals = Type.Object(
     retiring: brokerIds('Brokers whose retirement is not complete'),
     retired: brokerIds('Brokers that have left the cluster. You can stop them'),
     balance: Type.Boolean({ description: 'Whether the controller is balancing the cluster' }),
-    replicas: Type.Array(Type.Object({ topic: Type.String(), replicas: Type.Integer() }), {
+    replicationFactors: Type.Array(Type.Object({ topic: Type.String(), replicationFactor: Type.Integer() }), {
       description: 'Replication factors that are not reached yet',
     }),
     ...work,
@@ -92,7 +92,7 @@ export function goalsToJson(progress: GoalProgress): Static<typeof Goals> {
     retiring: [...retiring],
     retired: [...retired],
     balance,
-    replicas: replicationFactors.map(({ topic, replicationFactor }) => ({ topic, replicas: replicationFactor })),
+    replicationFactors: replicationFactors.map(({ topic, replicationFactor }) => ({ topic, replicationFactor })),
     ...workToJson(progress),
     completedMoves,
     completedBytes,

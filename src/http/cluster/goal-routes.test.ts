@@ -8,7 +8,7 @@ test.each(goalRoutes)('$method $path returns 501 in a gateway, and sends nothing
   const backend = new FakeBackend();
   backend.broker = undefined;
   const listener = createHttpListener({ backend, clock: backend.clock, log: silentLogger });
-  const body = method === 'PUT' && { payload: id === 'changeReplicas' ? { replicas: 2 } : {} };
+  const body = method === 'PUT' && { payload: id === 'changeReplicationFactor' ? { replicationFactor: 2 } : {} };
 
   const response = await listener.inject({ method, url: path.replace(/\{\w+\}/, '1'), ...body });
 

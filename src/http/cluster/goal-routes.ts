@@ -32,7 +32,7 @@ const retirement = {
   params: Type.Object({ broker: Type.Integer({ minimum: 0, maximum: maxInt32, examples: [4] }) }),
 } as const;
 const balance = { ...common, path: '/v1/goals/balance' } as const;
-const replicas = { ...common, path: '/v1/goals/replicas/{topic}' } as const;
+const replication = { ...common, path: '/v1/goals/replication-factor/{topic}' } as const;
 
 const notInGateway = 'Not available in a gateway.';
 const planResponseNote = `The response is the plan for all goals together. It does not wait for the moves: watch them with \`GET /v1/goals\`. ${notInGateway}`;
@@ -104,16 +104,16 @@ export const goalRoutes: readonly Route[] = [
     handle: ({ query }, context) => send(context, { cancel: true, balance: true }, query),
   }),
   jsonRoute({
-    ...replicas,
-    id: 'changeReplicas',
+    ...replication,
+    id: 'changeReplicationFactor',
     method: 'PUT',
     summary: 'Change the replication factor of a topic',
     description: planResponseNote,
     body: Type.Object({
-      replicas: Type.Integer({ minimum: 1, maximum: maxReplicas, description: 'New replication factor' }),
+      replicationFactor: Type.Integer({ minimum: 1, maximum: maxReplicas, description: 'New replication factor' }),
       throttledRate,
     }),
-    async handle({ params, query, body: { replicas: replicationFactor, ...options } }, context) {
+    async handle({ params, query, body: { replicationFactor, ...options } }, context) {
       try {
         return await send(context, { replicationFactors: [{ topic: params['topic']!, replicationFactor }] }, { ...query, ...options });
       } catch (error) {
@@ -122,8 +122,8 @@ export const goalRoutes: readonly Route[] = [
     },
   }),
   jsonRoute({
-    ...replicas,
-    id: 'cancelReplicasChange',
+    ...replication,
+    id: 'cancelReplicationFactorChange',
     method: 'DELETE',
     summary: 'Cancel the change of a replication factor',
     description: revertsMoves,

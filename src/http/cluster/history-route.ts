@@ -34,6 +34,7 @@ const TopicThroughput = Type.Object(
 
 export const historyRoute: Route = jsonRoute({
   id: 'getHistory',
+  isExperimental: true,
   method: 'GET',
   path: '/v1/history',
   tag: 'Cluster',

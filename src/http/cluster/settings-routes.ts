@@ -1,11 +1,11 @@
 import Type, { type Static, type TObject } from 'typebox';
-import { alterSettings, type Cluster, describeBrokers, describeSettings, type Setting as SettingOf, type SettingsOwner } from '#client';
+import { alterSettings, type Cluster, describeBrokers, describeSettings, type Setting, type SettingsOwner } from '#client';
 import { HttpProblem } from '../errors/problem.ts';
 import { jsonRoute, type Route, type RouteTag } from '../route/route.ts';
 import { dryRun, nullable, type SettingChanges, settingChanges, text } from '../route/schemas.ts';
 import { settingToText } from '../route/setting-values.ts';
 
-const Setting = Type.Object(
+const ConfigEntry = Type.Object(
   {
     name: Type.String(),
     value: nullable(Type.String(), '`null` for secrets, and if there is no value'),
@@ -15,12 +15,12 @@ const Setting = Type.Object(
     sensitive: Type.Boolean({ description: 'Whether the value is a secret' }),
     documentation: nullable(Type.String()),
   },
-  { title: 'Setting' },
+  { title: 'ConfigEntry' },
 );
 
 /** A path for settings, and the topic, group or broker that has these settings. */
 interface SettingsPath {
-  /** Last part of the route ids: `TopicSettings` for `getTopicSettings` and `updateTopicSettings`. */
+  /** Last part of the route ids: `TopicConfig` for `getTopicConfig` and `updateTopicConfig`. */
   readonly id: string;
   readonly path: `/${string}`;
   readonly params?: TObject;
@@ -33,24 +33,24 @@ interface SettingsPath {
 
 const paths: readonly SettingsPath[] = [
   {
-    id: 'TopicSettings',
-    path: '/v1/topics/{topic}/settings',
+    id: 'TopicConfig',
+    path: '/v1/topics/{topic}/config',
     tag: 'Topics',
     subject: 'a topic',
     example: { 'retention.ms': '3600000' },
     ownerOf: ({ topic }) => ({ kind: 'topic', name: topic! }),
   },
   {
-    id: 'GroupSettings',
-    path: '/v1/groups/{group}/settings',
+    id: 'GroupConfig',
+    path: '/v1/groups/{group}/config',
     tag: 'Groups',
     subject: 'a group',
     example: { 'consumer.session.timeout.ms': '50000' },
     ownerOf: ({ group }) => ({ kind: 'group', name: group! }),
   },
   {
-    id: 'BrokerSettings',
-    path: '/v1/brokers/{broker}/settings',
+    id: 'BrokerConfig',
+    path: '/v1/brokers/{broker}/config',
     params: Type.Object({ broker: text('identifier') }),
     tag: 'Cluster',
     subject: 'a broker',
@@ -58,8 +58,8 @@ const paths: readonly SettingsPath[] = [
     ownerOf: ({ broker }) => ({ kind: 'broker', name: broker! }),
   },
   {
-    id: 'ClusterSettings',
-    path: '/v1/cluster/settings',
+    id: 'ClusterConfig',
+    path: '/v1/cluster/config',
     tag: 'Cluster',
     subject: 'all brokers',
     example: { 'log.retention.ms': '3600000' },
@@ -74,12 +74,12 @@ export const settingsRoutes: readonly Route[] = paths.flatMap(({ id, subject, ex
     ...place,
     summary: `List the settings of ${subject}`,
     query: Type.Object({ changed: Type.Optional(Type.Boolean({ description: 'Omit settings that have their default value' })) }),
-    response: Type.Object({ settings: Type.Array(Setting) }),
+    response: Type.Object({ config: Type.Array(ConfigEntry) }),
     async handle({ params, query }, { cluster }) {
       const owner = ownerOf(params as Record<string, string>);
       await requireBroker(cluster, owner);
       const settings = await describeSettings(cluster, owner);
-      return { settings: settings.filter(({ source }) => !query.changed || source !== 'default').map(settingToJson) };
+      return { config: settings.filter(({ source }) => !query.changed || source !== 'default').map(settingToJson) };
     },
   }),
   jsonRoute({
@@ -90,7 +90,7 @@ export const settingsRoutes: readonly Route[] = paths.flatMap(({ id, subject, ex
     description: 'All settings in the request change, or none.',
     query: Type.Object({ dryRun }),
     body: settingChanges(example),
-    bodyName: 'settings',
+    bodyName: 'config',
     async handle({ params, query, body }, { cluster }) {
       const owner = ownerOf(params as Record<string, string>);
       await requireBroker(cluster, owner);
@@ -108,7 +108,7 @@ async function requireBroker(cluster: Cluster, { kind, name }: SettingsOwner): P
     throw new HttpProblem(404, 'BROKER_ID_NOT_REGISTERED', `Broker ${JSON.stringify(name)} does not exist.`);
 }
 
-function settingToJson({ name, value, defaultValue, source, isReadOnly, isSensitive, documentation }: SettingOf): Static<typeof Setting> {
+function settingToJson({ name, value, defaultValue, source, isReadOnly, isSensitive, documentation }: Setting): Static<typeof ConfigEntry> {
   return { name, value, default: defaultValue, source, readOnly: isReadOnly, sensitive: isSensitive, documentation };
 }
 

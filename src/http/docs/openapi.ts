@@ -65,7 +65,8 @@ export function createOpenApiDocument(table: readonly Route[]): OpenApiDocument 
 }
 
 function describeRoute(route: Route, schemas: NamedSchemas): Operation {
-  const { id, tag, summary, description, params, query, headers } = route;
+  const { id, tag, description, params, query, headers } = route;
+  const summary = route.isExperimental ? `${route.summary} (experimental)` : route.summary;
   const content = (byType: Readonly<Record<string, TSchema>>): Content =>
     Object.fromEntries(Object.entries(byType).map(([type, schema]) => [type, { schema: schemas.refer(schema) }]));
   const requests = route.kind === 'raw' ? route.requests : route.body && { 'application/json': route.body };

@@ -26,6 +26,8 @@ interface RouteDescription {
   readonly summary: string;
   /** More sentences, in Markdown. */
   readonly description?: string;
+  /** Set if any version may change or remove the route: see docs/compatibility.md. */
+  readonly isExperimental?: true;
   /** Set for a POST route that only reads, so that it also works in read-only mode. */
   readonly changesNothing?: true;
   /** By default, a request needs a login if its port requires one. */

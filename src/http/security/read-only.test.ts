@@ -45,7 +45,7 @@ test('in read-only mode, reads, dry runs and tickets work', async () => {
   expect((await request('GET', '/list-topics')).status).toBe(200);
   // These requests pass the check, and then fail for their own reason.
   expect((await request('POST', '/v1/groups/billing/offsets/reset?dryRun=true', {})).body.code).toBe('INVALID_REQUEST');
-  expect((await request('PUT', '/v1/goals/replicas/orders?dryRun=true', {})).body.code).toBe('INVALID_REQUEST');
+  expect((await request('PUT', '/v1/goals/replication-factor/orders?dryRun=true', {})).body.code).toBe('INVALID_REQUEST');
   expect((await request('POST', '/v1/tickets', {})).body.code).toBe('INVALID_REQUEST');
   expect((await request('POST', '/v1/unknown', {})).body.code).toBe('NOT_FOUND');
 });

@@ -43,6 +43,7 @@ export const streamRoutes: readonly Route[] = [
   rawRoute({
     ...common,
     id: 'createStream',
+    isExperimental: true,
     quota: 'produced',
     method: 'PUT',
     summary: 'Create a durable stream',
@@ -68,6 +69,7 @@ export const streamRoutes: readonly Route[] = [
   rawRoute({
     ...common,
     id: 'appendToStream',
+    isExperimental: true,
     quota: 'produced',
     method: 'POST',
     summary: 'Append to a durable stream, or close it',
@@ -89,6 +91,7 @@ export const streamRoutes: readonly Route[] = [
   rawRoute({
     ...common,
     id: 'readStream',
+    isExperimental: true,
     quota: 'fetched',
     method: 'GET',
     summary: 'Read a durable stream, and follow it',
@@ -134,6 +137,7 @@ export const streamRoutes: readonly Route[] = [
   rawRoute({
     ...common,
     id: 'deleteStream',
+    isExperimental: true,
     method: 'DELETE',
     summary: 'Delete a durable stream',
     description: 'Forks of the stream keep the messages that they have inherited.',

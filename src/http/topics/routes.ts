@@ -26,9 +26,9 @@ import { Topic, topicsWithTotals, topicToJson, totalBytes } from './topic-json.t
 const sortKeys = ['name', '-name', 'partitions', '-partitions', 'bytes', '-bytes', 'match'] as const;
 const totals = Type.Optional(Type.Boolean({ description: 'Add the numbers of records and bytes. This needs requests to all brokers' }));
 
-const NewTopicSetting = Type.Object(
+const NewTopicConfigEntry = Type.Object(
   { name: Type.String(), value: nullable(Type.String()), documentation: nullable(Type.String()) },
-  { title: 'NewTopicSetting' },
+  { title: 'NewTopicConfigEntry' },
 );
 
 export const topicRoutes: readonly Route[] = [
@@ -96,37 +96,37 @@ export const topicRoutes: readonly Route[] = [
       {
         name: text('topicName'),
         partitions: Type.Optional(Type.Integer({ minimum: 1, maximum: 2 ** 31 - 1, description: 'Default: `num.partitions`' })),
-        replicas: Type.Optional(
-          Type.Integer({ minimum: 1, maximum: 2 ** 15 - 1, description: 'Replication factor. Default: `default.replication.factor`' }),
+        replicationFactor: Type.Optional(
+          Type.Integer({ minimum: 1, maximum: 2 ** 15 - 1, description: 'Default: `default.replication.factor`' }),
         ),
-        settings: Type.Optional(SettingChanges),
+        config: Type.Optional(SettingChanges),
       },
       { examples: [{ name: 'orders', partitions: 3 }] },
     ),
     response: Type.Object({
-      ...Type.Pick(Topic, ['name', 'id', 'partitions', 'replicas']).properties,
-      settings: Type.Optional(
-        Type.Array(NewTopicSetting, { description: 'All settings that the topic would have. Only with `dryRun=true`' }),
+      ...Type.Pick(Topic, ['name', 'id', 'partitions', 'replicationFactor']).properties,
+      config: Type.Optional(
+        Type.Array(NewTopicConfigEntry, { description: 'All settings that the topic would have. Only with `dryRun=true`' }),
       ),
     }),
     status: 201,
     location: ({ name }) => `/v1/topics/${encodeURIComponent(name)}`,
     async handle({ query, body }, { cluster }) {
-      const { name, partitions, replicas, settings = {} } = body;
-      const given = Object.entries(settingsToText(settings)).filter((entry): entry is [string, string] => entry[1] !== null);
-      const topic = { name, partitions, replicationFactor: replicas, settings: Object.fromEntries(given) };
+      const { name, partitions, replicationFactor, config = {} } = body;
+      const given = Object.entries(settingsToText(config)).filter((entry): entry is [string, string] => entry[1] !== null);
+      const topic = { name, partitions, replicationFactor, settings: Object.fromEntries(given) };
       try {
         const created = await createTopic(cluster, topic, { isDryRun: query.dryRun });
         return {
           name,
           id: created.topicId,
           partitions: created.numPartitions,
-          replicas: created.replicationFactor,
-          ...(query.dryRun && { settings: (created.configs ?? []).map(settingOfNewTopic) }),
+          replicationFactor: created.replicationFactor,
+          ...(query.dryRun && { config: (created.configs ?? []).map(settingOfNewTopic) }),
         };
       } catch (error) {
-        // If `replicas` is missing, too few brokers are up for the default. Keep the retriable error in this case.
-        if (replicas !== undefined && error instanceof KafkaError && error.errorName === 'INVALID_REPLICATION_FACTOR')
+        // If `replicationFactor` is missing, too few brokers are up for the default. Keep the retriable error in this case.
+        if (replicationFactor !== undefined && error instanceof KafkaError && error.errorName === 'INVALID_REPLICATION_FACTOR')
           throw new HttpProblem(400, error.errorName, error.message);
         throw error;
       }
@@ -155,7 +155,7 @@ export const topicRoutes: readonly Route[] = [
       'The number of partitions can only increase. New records may then go to another partition than earlier records with the same key.',
     query: Type.Object({ dryRun }),
     body: Type.Object(
-      { partitions: Type.Optional(Type.Integer({ minimum: 1, maximum: 2 ** 31 - 1 })), settings: Type.Optional(SettingChanges) },
+      { partitions: Type.Optional(Type.Integer({ minimum: 1, maximum: 2 ** 31 - 1 })), config: Type.Optional(SettingChanges) },
       { minProperties: 1, examples: [{ partitions: 6 }] },
     ),
     response: Topic,
@@ -163,7 +163,7 @@ export const topicRoutes: readonly Route[] = [
       const before = await findTopic(cluster, params['topic']!);
       const { name } = before;
       const partitions = body.partitions === before.partitions ? undefined : body.partitions;
-      const changes = body.settings === undefined ? undefined : settingsToText(body.settings);
+      const changes = body.config === undefined ? undefined : settingsToText(body.config);
       // Check everything before the first change, so that an invalid request changes nothing.
       const steps = query.dryRun ? [true] : partitions !== undefined && changes !== undefined ? [true, false] : [false];
       for (const isDryRun of steps) {
@@ -187,7 +187,7 @@ export const topicRoutes: readonly Route[] = [
 ];
 
 /** The documentation comes from this program, because Kafka returns it only for topics that exist. */
-function settingOfNewTopic({ name, value }: { readonly name: string; readonly value: string | null }): Static<typeof NewTopicSetting> {
+function settingOfNewTopic({ name, value }: { readonly name: string; readonly value: string | null }): Static<typeof NewTopicConfigEntry> {
   const known = topicConfigs.get(name);
   return { name, value, documentation: known?.effect === 'acts' ? known.doc : null };
 }

@@ -10,7 +10,7 @@ export const Topic = Type.Object(
     id: Type.String(),
     internal: Type.Boolean({ description: 'Whether this is an internal topic, such as `__consumer_offsets` or `_schemas`' }),
     partitions: Type.Integer({ description: 'Number of partitions' }),
-    replicas: Type.Integer({ description: 'Replication factor' }),
+    replicationFactor: Type.Integer({ description: 'Number of replicas of each partition' }),
     partitionsWithoutLeader: Type.Integer(),
     partitionsUnderReplicated: Type.Integer(),
     records: Type.Optional(
@@ -34,7 +34,7 @@ export const Topic = Type.Object(
 
 export function topicToJson({ isInternal, replicationFactor, ...topic }: ListedTopic): Static<typeof Topic> {
   const { name, id, partitions, partitionsWithoutLeader, partitionsUnderReplicated } = topic;
-  return { name, id, internal: isInternal, partitions, replicas: replicationFactor, partitionsWithoutLeader, partitionsUnderReplicated };
+  return { name, id, internal: isInternal, partitions, replicationFactor, partitionsWithoutLeader, partitionsUnderReplicated };
 }
 
 /** Adds the numbers of records and bytes to topics. These need requests to all brokers. */

@@ -19,7 +19,7 @@ export const goalConfigs = [
     'replica.move.throttled.rate',
     'long',
     50 * 1024 * 1024,
-    'Maximum bytes per second that a broker copies for `cluster retire`, `cluster balance` and `topic alter --replicas`.',
+    'Maximum bytes per second that a broker copies for `cluster retire`, `cluster balance` and `topic alter --replication-factor`.',
     { rule: atLeast(minThrottledRate), dynamic },
   ),
   defineConfig(

@@ -193,7 +193,8 @@ function validateChange(state: ControllerState, change: ResourceChange): void {
   // A tool that copies the configs of another cluster must not retire brokers here.
   const own = change.resource === 'broker' ? changed.find(isControllerConfig) : undefined;
   if (own !== undefined) {
-    const commands = own === bucketOwnershipConfig ? 'bucket.take.over' : '`cluster retire`, `cluster balance` or `topic alter --replicas`';
+    const commands =
+      own === bucketOwnershipConfig ? 'bucket.take.over' : '`cluster retire`, `cluster balance` or `topic alter --replication-factor`';
     throw new KafkaError('INVALID_CONFIG', `only the controller sets ${escapeUserInput(own)}; use ${commands}`);
   }
   if (change.resource === 'broker' && change.name !== '' && changed.includes('min.insync.replicas')) {

@@ -20,7 +20,7 @@ const advice = {
   'kafka-lite-cluster': {
     retire: (id: number) => `To resume it, run ${commandLine`cluster retire ${id}`}.`,
     balance: 'To resume it, run kafka-lite-cluster cluster balance.',
-    replicate: (topic: string, factor: number) => `To resume it, run ${commandLine`topic alter ${topic} --replicas=${factor}`}.`,
+    replicate: (topic: string, factor: number) => `To resume it, run ${commandLine`topic alter ${topic} --replication-factor=${factor}`}.`,
   },
 } as const;
 

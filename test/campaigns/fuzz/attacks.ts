@@ -63,10 +63,10 @@ function useBombs(random: SeededRandom, number: number): Step[] {
   };
   const topics = [{ topic, partitions: [{ partition: 0, fetchOffset: int64(0), partitionMaxBytes: 2 ** 31 - 1 }] }];
   const steps: Step[] = [
-    { method: 'POST', path: '/v1/topics', headers: json, body: { name: topic, partitions: 1, settings } },
+    { method: 'POST', path: '/v1/topics', headers: json, body: { name: topic, partitions: 1, config: settings } },
     {
       method: 'PATCH',
-      path: '/v1/groups/{group}/settings',
+      path: '/v1/groups/{group}/config',
       params: { group },
       headers: json,
       body: { 'share.auto.offset.reset': 'earliest' },

@@ -40,7 +40,7 @@ export function restrictRequest(api: string, version: number, request: Record<st
 
 /** Like {@link restrictRequest}, for the query and the body of an HTTP request. */
 export function restrictHttpRequest(path: string, query: Record<string, unknown>, body: unknown): void {
-  if (/^\/v1\/(quotas|(cluster|brokers\/.*)\/settings)$/.test(path) && body !== '') query['dryRun'] = true;
+  if (/^\/v1\/(quotas|(cluster|brokers\/.*)\/config)$/.test(path) && body !== '') query['dryRun'] = true;
   // Goals are dry runs, also if a hostile request has changed the method.
   if (path.startsWith('/v1/goals/')) query['dryRun'] = true;
   if (typeof body === 'object' && body !== null) limitCount(body as Record<string, number>, 'partitions');

@@ -8,7 +8,7 @@ const creatingRoutes = [
   'POST /v1/topics/{topic}/records',
   'PUT /v1/groups/{group}/offsets',
   'PUT /v1/stream/{name}',
-  'PATCH /v1/groups/{group}/settings',
+  'PATCH /v1/groups/{group}/config',
   'POST /v1/groups/{group}/claims',
   'POST /v1/groups/{group}/claims/renew',
   'POST /subjects/{subject}/versions',
@@ -30,7 +30,7 @@ function neededValues(topic: string): Readonly<Record<string, Partial<HttpConten
     'PUT /mode/{subject}': withMode,
     'PUT /mode': withMode,
     'PATCH /v1/topics/{topic}': { body: { partitions: 4 } },
-    'PATCH /v1/groups/{group}/settings': { body: { 'share.auto.offset.reset': 'earliest' } },
+    'PATCH /v1/groups/{group}/config': { body: { 'share.auto.offset.reset': 'earliest' } },
     'POST /v1/groups/{group}/claims': { query: { topic, wait: '1s' } },
     'POST /v1/groups/{group}/offsets/reset': { body: { to: 'earliest', topics: [topic] } },
     'POST /create-topic': { body: { topic: `${topic}-2`, partitions: 1 } },
@@ -50,7 +50,7 @@ export function tourRoutes(random: SeededRandom, id: string, isHostile: boolean)
   const topic = `fuzz-tour-${id}`;
   return orderedRoutes.flatMap((route) => {
     // A share group cannot have the id of a group with offsets.
-    const names = { topic, group: `group-${/claims|settings/.test(route.path) ? 'queue' : 'tour'}-${id}` };
+    const names = { topic, group: `group-${/claims|config/.test(route.path) ? 'queue' : 'tour'}-${id}` };
     const valid = { ...generateMinimalHttpRequest(random, route, names), ...neededValues(topic)[nameOfRoute(route)] };
     return isHostile ? [valid, generateHttpRequest(random, route, names)] : [valid];
   });

@@ -44,7 +44,7 @@ export function useHostileSchema(random: SeededRandom, number: number): (HttpCon
   };
   const records = '/v1/topics/{topic}/records';
   return [
-    step('POST', '/v1/topics', { name: topic, partitions: 1, settings: { 'value.payload.validation': random.chance(0.5) } }),
+    step('POST', '/v1/topics', { name: topic, partitions: 1, config: { 'value.payload.validation': random.chance(0.5) } }),
     step('PUT', '/config/{subject}', { compatibility: 'FULL_TRANSITIVE' }),
     step('POST', '/subjects/{subject}/versions', first, { normalize: random.chance(0.5) }),
     step('POST', records, bytes()),

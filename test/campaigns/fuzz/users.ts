@@ -6,7 +6,7 @@ import type { User } from './request.ts';
 /** The topics, groups and transactional ids that requests name. Some requests create them, others delete them. */
 export const fuzzTopics = ['fuzz-1', 'fuzz-2', 'fuzz-3', 'fuzz-4'];
 /** A topic with many partitions, which multiplies the work for each mention of its name. */
-export const wideTopic = { name: 'fuzz-wide', partitions: 300, replicas: 1 };
+export const wideTopic = { name: 'fuzz-wide', partitions: 300, replicationFactor: 1 };
 export const fuzzGroups = ['group-1', 'group-2', 'group-3'];
 export const fuzzTransactionalIds = ['transaction-1', 'transaction-2'];
 

@@ -70,8 +70,13 @@ export async function runPhase(cluster: BrokerProcesses, { name, jobs, seed, has
 }
 
 async function createQueue(kafka: KafkaHttp, name: string): Promise<void> {
-  await kafka.createTopic({ name, partitions: 6, replicas: 3 });
-  await kafka.createTopic({ name: `dlq.${name}`, partitions: 3, replicas: 3, settings: { 'errors.deadletterqueue.group.enable': true } });
+  await kafka.createTopic({ name, partitions: 6, replicationFactor: 3 });
+  await kafka.createTopic({
+    name: `dlq.${name}`,
+    partitions: 3,
+    replicationFactor: 3,
+    config: { 'errors.deadletterqueue.group.enable': true },
+  });
   const settings = {
     'share.auto.offset.reset': 'earliest',
     'share.record.lock.duration.ms': queue.lockMs,
@@ -81,7 +86,7 @@ async function createQueue(kafka: KafkaHttp, name: string): Promise<void> {
     'errors.deadletterqueue.topic.name': `dlq.${name}`,
     'errors.deadletterqueue.copy.record.enable': true,
   };
-  await kafka.updateGroupSettings({ group: name, settings });
+  await kafka.updateGroupConfig({ group: name, config: settings });
 }
 
 /** Returns the delivery count in the dead letter of each job that has one. */

@@ -69,7 +69,7 @@ export class Stage {
 
   async #createTopic(topic: string, group: string, situation: Partial<Situation>, producer: Producer): Promise<void> {
     const { input = [0], backlog = 0, topicSettings = {}, isNew } = situation;
-    await this.#api.createTopic({ name: topic, partitions: input.length, settings: topicSettings });
+    await this.#api.createTopic({ name: topic, partitions: input.length, config: topicSettings });
     if (!isNew) await this.#api.commitGroupOffsets({ group, offsets: input.map((_, partition) => ({ topic, partition, offset: 0 })) });
     for (let left = backlog; left > 0; left -= 250) await producer.send({ topic, messages: records(Math.min(left, 250)) });
   }

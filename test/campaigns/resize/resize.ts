@@ -131,9 +131,9 @@ class Resize {
   async #addReplicas(): Promise<void> {
     const cluster = this.#cluster;
     const sizes = () => [2, 3, 4, 5].map((id) => cluster.bytesOnDisk(id, topics.archive));
-    await cluster.run('topic', 'alter', topics.orders, '--replicas=3');
+    await cluster.run('topic', 'alter', topics.orders, '--replication-factor=3');
     let isDone = false;
-    const command = cluster.run('topic', 'alter', topics.archive, '--replicas=3', `--throttle=${this.#throttle}`);
+    const command = cluster.run('topic', 'alter', topics.archive, '--replication-factor=3', `--throttle=${this.#throttle}`);
     const sample = async () => {
       let lastEmptyAt = performance.now();
       while (!isDone && sizes().every((size) => size === 0)) {

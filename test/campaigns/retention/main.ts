@@ -52,7 +52,7 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exi
 await until(() => stdout().includes('are ready'), { forMs: 120_000, details: stderr });
 // Together, the partitions keep more records than the tail cache, so the oldest ones are read from files.
 const topicSettings = { 'segment.bytes': mebibyte, 'retention.bytes': 25 * mebibyte };
-await ask('POST', '/v1/topics', { name: 'text', partitions: partitionIds.length, settings: topicSettings });
+await ask('POST', '/v1/topics', { name: 'text', partitions: partitionIds.length, config: topicSettings });
 const endTime = performance.now() + durationMs;
 const isRunning = () => performance.now() < endTime;
 const [written, overHttp, withKcat] = await Promise.all([write(), readOverHttp(), readWithKcat(), replaceDisk(3)]);

@@ -44,7 +44,7 @@ export class Load {
   /** Creates the topics, and waits until records flow through all their partitions. */
   static async start(cluster: SecureCluster, name: string): Promise<Load> {
     const topics = { java: `java-${name}`, http: `http-${name}` };
-    const shape = { partitions: partitions.length, replicas: 3, settings: { 'min.insync.replicas': '2' } };
+    const shape = { partitions: partitions.length, replicationFactor: 3, config: { 'min.insync.replicas': '2' } };
     for (const topic of Object.values(topics)) await cluster.https(1, '/v1/topics', { body: { name: topic, ...shape } });
     const load = new Load(cluster, topics);
     await load.untilProgress();

@@ -41,7 +41,7 @@ class Rotations {
     const joinToken = await cluster.command('join-token', '--joins=2');
     await Promise.all([2, 3].map((id) => cluster.start(id, { joinToken })));
     await this.#untilSettled();
-    await cluster.https(1, '/v1/topics', { body: { name: secretTopic, partitions: 1, replicas: 3 } });
+    await cluster.https(1, '/v1/topics', { body: { name: secretTopic, partitions: 1, replicationFactor: 3 } });
     let load = await Load.start(cluster, '0');
     for (let round = 1; round <= rounds && this.problems.length === 0; round++) {
       const intruder = await this.#addAndRemoveBroker();

@@ -146,7 +146,7 @@ test('a topic that a producer has created again stays, and the deleted one is re
 test('the export of a topic warns if its restore has not finished', async () => {
   await client.createTopic('partial', 1, { 'restore.in.progress': 'partial from point 1 of the original' });
 
-  const exported = await run('topic', 'export', 'partial', `--output=${join(directory, 'partial.ndjson')}`);
+  const exported = await run('topic', 'export', 'partial', join(directory, 'partial.ndjson'));
 
   expect(exported).toMatchObject({ code: 0, errors: expect.stringContaining('the restore of partial has not finished') });
 });

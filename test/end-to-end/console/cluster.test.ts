@@ -20,7 +20,7 @@ describe.skipIf(!hasChromium)('the page "Cluster" of `up`', { timeout: 120_000 }
     cluster = runCommand(['up', '--memory', `--port=${port}`]);
     await cluster.until('3 brokers are ready.', { timeoutMs: 60_000 });
     api = createClient(urls);
-    await api.createTopic({ name: 'orders', partitions: 6, replicas: 3 });
+    await api.createTopic({ name: 'orders', partitions: 6, replicationFactor: 3 });
     browser = await ConsoleBrowser.launch();
   }, 120_000);
 
@@ -85,7 +85,7 @@ describe.skipIf(!hasChromium)('the page "Cluster" of `up`', { timeout: 120_000 }
     await page.getByRole('button', { name: 'Save' }).click();
 
     await page.getByText('Changed log.retention.ms.').waitFor({ timeout });
-    expect((await api.getBrokerSettings({ broker: '1' })).settings.find(({ name }) => name === 'log.retention.ms')).toMatchObject({
+    expect((await api.getBrokerConfig({ broker: '1' })).config.find(({ name }) => name === 'log.retention.ms')).toMatchObject({
       value: '3600000',
       source: 'all brokers',
     });

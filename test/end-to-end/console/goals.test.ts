@@ -14,7 +14,7 @@ describe.skipIf(!hasChromium)('goals in the console', { timeout: 120_000 }, () =
   beforeAll(async () => {
     [cluster, browser] = await Promise.all([Cluster.start(3), ConsoleBrowser.launch()]);
     api = createClient(`http://${cluster.address(1)}`);
-    await api.createTopic({ name: 'orders', partitions: 3, replicas: 2 });
+    await api.createTopic({ name: 'orders', partitions: 3, replicationFactor: 2 });
     // The throttle lets the first fetch pass, so a partition needs more than one.
     for (let count = 0; count < 6; count++)
       await api.writeRecords({ topic: 'orders', records: { partition: 0, value: 'x'.repeat(800_000) } });
@@ -26,7 +26,7 @@ describe.skipIf(!hasChromium)('goals in the console', { timeout: 120_000 }, () =
   });
 
   test('an operator raises a replication factor, cancels it, and retires the broker of the page with fewer replicas', async () => {
-    await api.createTopic({ name: 'payments', partitions: 1, replicas: 3 });
+    await api.createTopic({ name: 'payments', partitions: 1, replicationFactor: 3 });
     const page = await browser.open(`http://${cluster.address(3)}/console/topics/orders/settings`);
     page.setDefaultTimeout(timeout);
     const dialog = page.getByRole('dialog');

@@ -154,7 +154,7 @@ test.skipIf(!hasChromium)('a member with the client id of a Kafka Streams thread
 });
 
 test.skipIf(!hasChromium)('a share group shows its start offsets and settings', async () => {
-  await api.updateGroupSettings({ group: 'packers', settings: { 'share.auto.offset.reset': 'earliest' } });
+  await api.updateGroupConfig({ group: 'packers', config: { 'share.auto.offset.reset': 'earliest' } });
   await api.claimRecords({ group: 'packers', topic: ['orders'] });
   const page = await browser.open(cluster.url(1, '/console/groups'));
 

@@ -58,8 +58,8 @@ beforeAll(async () => {
   cluster = await BrokerProcesses.start(3);
   api = createClient(cluster.url(1));
   for (const name of [...groups.map(({ cause }) => cause), 'healthy']) {
-    const layout = name === 'offline-partition' ? { partitions: 3, replicas: 1 } : { partitions: 1 };
-    await api.createTopic({ name, ...layout, ...(name === 'retention' && { settings: { 'retention.ms': '3600000' } }) });
+    const layout = name === 'offline-partition' ? { partitions: 3, replicationFactor: 1 } : { partitions: 1 };
+    await api.createTopic({ name, ...layout, ...(name === 'retention' && { config: { 'retention.ms': '3600000' } }) });
     const offsets = Array.from({ length: layout.partitions }, (_, partition) => ({ topic: name, partition, offset: 0 }));
     await api.commitGroupOffsets({ group: name, offsets });
   }

@@ -23,7 +23,7 @@ afterAll(async () => {
 });
 
 async function createTopic(name: string, values: readonly unknown[] = []): Promise<void> {
-  await client.createTopic({ name, partitions: 3, replicas: 3 });
+  await client.createTopic({ name, partitions: 3, replicationFactor: 3 });
   await write(name, values);
 }
 

@@ -88,7 +88,7 @@ test.skipIf(!hasChromium)('the editor explains a syntax error and an incompatibi
 });
 
 test.skipIf(!hasChromium)('a record from the example keeps all digits, and topic, record and schema link to each other', async () => {
-  await client.createTopic({ name: 'orders', partitions: 1, settings: { 'value.payload.validation': 'true' } });
+  await client.createTopic({ name: 'orders', partitions: 1, config: { 'value.payload.validation': 'true' } });
   const { id } = await register('orders-value', avro('Order', idField));
   const page = await browser.open(urlOf('/topics/orders'), { colorScheme: 'dark' });
   const dialog = page.getByRole('dialog');

@@ -52,7 +52,7 @@ describe.skipIf(!hasChromium)('the page "Overview"', { timeout: 90_000 }, () => 
   test('it shows traffic from before it was opened, and the groups that are behind, with less than 100 KB of code', async () => {
     const api = createClient(cluster.url(1));
     for (const [topic, count] of [['clicks', 500] as const, ['orders', 20] as const]) {
-      await api.createTopic({ name: topic, partitions: 3, replicas: 3 });
+      await api.createTopic({ name: topic, partitions: 3, replicationFactor: 3 });
       await api.writeRecords({ topic, records: Array.from({ length: count }, (_, value) => ({ value, partition: 0 })) });
     }
     await api.commitGroupOffsets({ group: 'billing', offsets: [{ topic: 'orders', partition: 0, offset: 5 }] });

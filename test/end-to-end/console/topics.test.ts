@@ -40,7 +40,7 @@ async function rowOf(page: Page, name: string): Promise<string[]> {
 }
 
 async function settingOf(topic: string, name: string): Promise<unknown> {
-  const { settings } = await api.getTopicSettings({ topic });
+  const { config: settings } = await api.getTopicConfig({ topic });
   return settings.find((setting) => setting.name === name);
 }
 
@@ -80,7 +80,7 @@ describe.skipIf(!hasChromium)('topics in the web console', { timeout: 120_000 },
 
     await page.getByRole('heading', { name: 'payments' }).waitFor();
     await page.getByText('Keeps records for 12 hours').waitFor();
-    expect(await api.getTopic({ topic: 'payments' })).toMatchObject({ partitions: 2, replicas: 3 });
+    expect(await api.getTopic({ topic: 'payments' })).toMatchObject({ partitions: 2, replicationFactor: 3 });
     expect(await settingOf('payments', 'compression.type')).toMatchObject({ value: 'zstd' });
   });
 

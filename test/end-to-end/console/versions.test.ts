@@ -82,7 +82,7 @@ test.skipIf(!hasChromium)('the list names the open transaction at its end, and a
 });
 
 test.skipIf(!hasChromium)('a compacted topic shows the latest value of each key, and the decoded changes of a key', async () => {
-  await api.createTopic({ name: 'prices', partitions: 1, settings: { 'cleanup.policy': 'compact' } });
+  await api.createTopic({ name: 'prices', partitions: 1, config: { 'cleanup.policy': 'compact' } });
   const fields = [
     { name: 'item', type: 'string' },
     { name: 'cents', type: 'int' },

@@ -40,7 +40,7 @@ afterAll(async () => {
 });
 
 async function createTopic(name: string): Promise<void> {
-  await client.createTopic({ name, partitions: 3, replicas: 3 });
+  await client.createTopic({ name, partitions: 3, replicationFactor: 3 });
 }
 
 /** Opens the records of a topic. @param address partition and offset of the record to open, such as `/0/5` */
@@ -126,9 +126,9 @@ test.skipIf(!hasChromium)('a dead letter goes back to the topic in its headers, 
 
 test.skipIf(!hasChromium)('the page of a share group resends all of its dead letters, and only once', async () => {
   await createTopic('jobs');
-  await client.createTopic({ name: 'dlq.jobs', partitions: 1, settings: { 'errors.deadletterqueue.group.enable': 'true' } });
+  await client.createTopic({ name: 'dlq.jobs', partitions: 1, config: { 'errors.deadletterqueue.group.enable': 'true' } });
   const settings = { 'share.auto.offset.reset': 'earliest', 'errors.deadletterqueue.topic.name': 'dlq.jobs' };
-  await client.updateGroupSettings({ group: 'workers', settings });
+  await client.updateGroupConfig({ group: 'workers', config: settings });
   await client.writeRecords({ topic: 'jobs', partition: 2, records: [{ key: 'a', value: 'job', headers: { trace: 't1' } }] });
   const { claim } = await client.claimRecords({ group: 'workers', topic: ['jobs'], wait: '30s' });
   await client.acknowledgeRecords({ group: 'workers', claim: claim!, type: 'reject' });

@@ -16,7 +16,7 @@ afterAll(async () => {
 });
 
 test('a broker returns the metrics of all brokers', async () => {
-  await api.createTopic({ name: 'orders', partitions: 3, replicas: 3 });
+  await api.createTopic({ name: 'orders', partitions: 3, replicationFactor: 3 });
   const recordsIn = async () => {
     const metrics = await Promise.all([1, 2, 3].map((broker) => api.getBrokerMetrics({ broker })));
     return metrics.reduce((sum, each) => sum + each.recordsIn, 0);

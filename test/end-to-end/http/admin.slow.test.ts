@@ -62,18 +62,23 @@ describe('cluster and brokers', () => {
 
 describe('topics', () => {
   test('the HTTP API creates, changes and deletes a topic', async () => {
-    const created = await request('POST', '/v1/topics', { name: 'orders', partitions: 2, replicas: 2, settings: { 'retention.ms': 1000 } });
+    const created = await request('POST', '/v1/topics', {
+      name: 'orders',
+      partitions: 2,
+      replicationFactor: 2,
+      config: { 'retention.ms': 1000 },
+    });
     expect(created).toEqual({
       status: 201,
       location: '/v1/topics/orders',
-      body: { name: 'orders', id: expect.any(String), partitions: 2, replicas: 2 },
+      body: { name: 'orders', id: expect.any(String), partitions: 2, replicationFactor: 2 },
     });
     expect(await request('POST', '/v1/topics', { name: 'orders' })).toMatchObject({ status: 409, body: { code: 'TOPIC_ALREADY_EXISTS' } });
 
-    const changes = { partitions: 3, settings: { 'retention.ms': null, 'cleanup.policy': 'compact' } };
+    const changes = { partitions: 3, config: { 'retention.ms': null, 'cleanup.policy': 'compact' } };
     expect((await request('PATCH', '/v1/topics/orders?dryRun=true', changes)).body).toMatchObject({ partitions: 2 });
     expect((await request('PATCH', '/v1/topics/orders', changes)).body).toMatchObject({ name: 'orders', partitions: 3 });
-    const { settings } = (await request('GET', '/v1/topics/orders/settings?changed=true')).body;
+    const { config: settings } = (await request('GET', '/v1/topics/orders/config?changed=true')).body;
     expect(settings).toMatchObject([{ name: 'cleanup.policy', value: 'compact', default: 'delete', source: 'topic' }]);
 
     expect((await request('DELETE', '/v1/topics/orders')).status).toBe(204);
@@ -84,25 +89,25 @@ describe('topics', () => {
   test('a request that adds partitions and contains an invalid setting changes nothing', async () => {
     await request('POST', '/v1/topics', { name: 'strict', partitions: 1 });
 
-    const result = await request('PATCH', '/v1/topics/strict', { partitions: 2, settings: { 'retention.ms': 'soon' } });
+    const result = await request('PATCH', '/v1/topics/strict', { partitions: 2, config: { 'retention.ms': 'soon' } });
 
     expect(result).toMatchObject({ status: 400, body: { code: 'INVALID_CONFIG' } });
     expect((await request('GET', '/v1/topics/strict')).body.partitions).toBe(1);
-    const withUnit = await request('POST', '/v1/topics?dryRun=true', { name: 'weekly', settings: { 'retention.ms': '2w' } });
-    expect(withUnit.body.settings).toContainEqual(expect.objectContaining({ name: 'retention.ms', value: '1209600000' }));
+    const withUnit = await request('POST', '/v1/topics?dryRun=true', { name: 'weekly', config: { 'retention.ms': '2w' } });
+    expect(withUnit.body.config).toContainEqual(expect.objectContaining({ name: 'retention.ms', value: '1209600000' }));
     for (const partitions of [0, 2 ** 31])
       expect(await request('PATCH', '/v1/topics/strict', { partitions })).toMatchObject({ status: 400, body: { code: 'INVALID_REQUEST' } });
     await request('DELETE', '/v1/topics/strict');
   });
 
   test('POST /v1/topics returns 400 if there are too few brokers for the replicas, and creates no topic in a dry run', async () => {
-    expect(await request('POST', '/v1/topics', { name: 'wide', replicas: 3 })).toMatchObject({
+    expect(await request('POST', '/v1/topics', { name: 'wide', replicationFactor: 3 })).toMatchObject({
       status: 400,
       body: { code: 'INVALID_REPLICATION_FACTOR' },
     });
     expect((await request('POST', '/v1/topics?dryRun=true', { name: 'planned', partitions: 4 })).status).toBe(201);
     expect((await request('GET', '/v1/topics/planned')).status).toBe(404);
-    const { settings } = (await request('POST', '/v1/topics?dryRun=true', { name: 'planned', settings: { 'retention.ms': 5 } })).body;
+    const { config: settings } = (await request('POST', '/v1/topics?dryRun=true', { name: 'planned', config: { 'retention.ms': 5 } })).body;
     expect(settings).toContainEqual({ name: 'retention.ms', value: '5', documentation: expect.stringContaining('How long') });
   });
 
@@ -162,18 +167,18 @@ describe('topics', () => {
 
 describe('settings', () => {
   test('settings of a single broker and of all brokers are changed and reset', async () => {
-    expect((await request('PATCH', '/v1/brokers/2/settings', { 'log.retention.ms': 5000 })).status).toBe(204);
-    expect((await request('PATCH', '/v1/cluster/settings', { 'log.retention.ms': 7000 })).status).toBe(204);
+    expect((await request('PATCH', '/v1/brokers/2/config', { 'log.retention.ms': 5000 })).status).toBe(204);
+    expect((await request('PATCH', '/v1/cluster/config', { 'log.retention.ms': 7000 })).status).toBe(204);
 
     const find = async (path: string) =>
-      (await request('GET', path)).body.settings.find(({ name }: { name: string }) => name === 'log.retention.ms');
-    expect(await find('/v1/brokers/2/settings')).toMatchObject({ value: '5000', default: '7000', source: 'broker' });
-    expect(await find('/v1/brokers/1/settings')).toMatchObject({ value: '7000', source: 'all brokers' });
+      (await request('GET', path)).body.config.find(({ name }: { name: string }) => name === 'log.retention.ms');
+    expect(await find('/v1/brokers/2/config')).toMatchObject({ value: '5000', default: '7000', source: 'broker' });
+    expect(await find('/v1/brokers/1/config')).toMatchObject({ value: '7000', source: 'all brokers' });
 
-    await request('PATCH', '/v1/brokers/2/settings', { 'log.retention.ms': null });
-    await request('PATCH', '/v1/cluster/settings', { 'log.retention.ms': null });
-    expect(await find('/v1/brokers/2/settings')).toMatchObject({ source: 'default', documentation: expect.any(String) });
-    expect((await request('GET', '/v1/brokers/9/settings')).status).toBe(404);
+    await request('PATCH', '/v1/brokers/2/config', { 'log.retention.ms': null });
+    await request('PATCH', '/v1/cluster/config', { 'log.retention.ms': null });
+    expect(await find('/v1/brokers/2/config')).toMatchObject({ source: 'default', documentation: expect.any(String) });
+    expect((await request('GET', '/v1/brokers/9/config')).status).toBe(404);
   });
 });
 

@@ -9,7 +9,7 @@ let api: KafkaHttp;
 beforeAll(async () => {
   cluster = await BrokersInProcess.start(3);
   api = createClient(cluster.url(0, ''));
-  await api.createTopic({ name: 'orders', partitions: 3, replicas: 1 });
+  await api.createTopic({ name: 'orders', partitions: 3, replicationFactor: 1 });
   // The throttle lets the first fetch pass, so each partition needs more than one.
   for (let index = 0; index < 12; index++)
     await api.writeRecords({ topic: 'orders', records: { partition: index % 3, value: 'x'.repeat(800_000) } });
@@ -35,13 +35,13 @@ describe('the routes in /v1/goals', { timeout: 60_000 }, () => {
 
   test('a goal that the cluster cannot have is rejected', async () => {
     await expect(api.retireBroker({ broker: 9 })).rejects.toMatchObject({ status: 404, code: 'BROKER_ID_NOT_REGISTERED' });
-    await expect(api.changeReplicas({ topic: 'missing', replicas: 2 })).rejects.toMatchObject({ status: 404 });
-    await expect(api.changeReplicas({ topic: 'orders', replicas: 4 })).rejects.toMatchObject({ status: 400 });
+    await expect(api.changeReplicationFactor({ topic: 'missing', replicationFactor: 2 })).rejects.toMatchObject({ status: 404 });
+    await expect(api.changeReplicationFactor({ topic: 'orders', replicationFactor: 4 })).rejects.toMatchObject({ status: 400 });
   });
 
   test('throttled goals show their running moves, and a cancel reverts them', async () => {
     const before = await replicasOfOrders();
-    await api.changeReplicas({ topic: 'orders', replicas: 2, throttledRate: 1_024 });
+    await api.changeReplicationFactor({ topic: 'orders', replicationFactor: 2, throttledRate: 1_024 });
     await api.retireBroker({ broker: 3 });
     await api.balanceCluster({});
     await until(async () => (await api.getGoals()).runningMoves.length > 0);
@@ -49,20 +49,20 @@ describe('the routes in /v1/goals', { timeout: 60_000 }, () => {
       done: false,
       retiring: [3],
       balance: true,
-      replicas: [{ topic: 'orders', replicas: 2 }],
+      replicationFactors: [{ topic: 'orders', replicationFactor: 2 }],
       throttledRate: 1_024,
     });
 
     await api.cancelBalance();
     await api.cancelRetirement({ broker: 3 });
-    await api.cancelReplicasChange({ topic: 'orders' });
+    await api.cancelReplicationFactorChange({ topic: 'orders' });
 
-    expect(await api.getGoals()).toMatchObject({ done: true, retiring: [], balance: false, replicas: [] });
+    expect(await api.getGoals()).toMatchObject({ done: true, retiring: [], balance: false, replicationFactors: [] });
     await expect.poll(replicasOfOrders).toEqual(before);
   });
 
   test('a topic gets more replicas', async () => {
-    await api.changeReplicas({ topic: 'orders', replicas: 3 });
+    await api.changeReplicationFactor({ topic: 'orders', replicationFactor: 3 });
     await untilDone();
 
     await expect.poll(async () => (await replicasOfOrders()).map(({ length }) => length)).toEqual([3, 3, 3]);

@@ -227,7 +227,7 @@ test('the registry serves the topic of another one, and writes to it only after 
   const key = '{"keytype":"SCHEMA","subject":"s","version":1,"magic":1}';
   const value = JSON.stringify({ subject: 's', version: 1, id: 41, ...v1, deleted: false });
   await using cluster = await startCluster({
-    topics: { _schemas: { partitions: 1, configs: { 'cleanup.policy': 'compact' }, records: [{ key, value }] } },
+    topics: { _schemas: { partitions: 1, config: { 'cleanup.policy': 'compact' }, records: [{ key, value }] } },
   });
   const { get, post } = registryClient(() => urlOf(cluster, 1));
 

@@ -60,10 +60,10 @@ export function describeHttpApi(name: string, start: () => Promise<HttpTarget>):
     test('an empty object of settings is accepted, and changes nothing', async () => {
       const name = newTopicName();
 
-      expect(await post('/v1/topics', { name, settings: {} })).toMatchObject({ status: 201 });
-      expect(await send('PATCH', `/v1/topics/${name}`, { partitions: 9, settings: {} })).toMatchObject({ body: { partitions: 9 } });
+      expect(await post('/v1/topics', { name, config: {} })).toMatchObject({ status: 201 });
+      expect(await send('PATCH', `/v1/topics/${name}`, { partitions: 9, config: {} })).toMatchObject({ body: { partitions: 9 } });
       for (const owner of [`topics/${name}`, `groups/${name}`, 'cluster'])
-        expect(await send('PATCH', `/v1/${owner}/settings`, {})).toMatchObject({ status: 204 });
+        expect(await send('PATCH', `/v1/${owner}/config`, {})).toMatchObject({ status: 204 });
       expect(await send('PATCH', '/v1/quotas', { clients: { user: name }, quotas: {} })).toMatchObject({ status: 204 });
     });
 
@@ -71,7 +71,7 @@ export function describeHttpApi(name: string, start: () => Promise<HttpTarget>):
       const topic = await createTopic(3);
       const claims = `/v1/groups/workers-of-${topic}/claims`;
       const settings = { 'share.auto.offset.reset': 'earliest' };
-      expect(await send('PATCH', `/v1/groups/workers-of-${topic}/settings`, settings)).toMatchObject({ status: 204 });
+      expect(await send('PATCH', `/v1/groups/workers-of-${topic}/config`, settings)).toMatchObject({ status: 204 });
       await post(
         `/v1/topics/${topic}/records`,
         Array.from({ length: 12 }, (_, n) => ({ key: `${n}`, value: { n } })),
@@ -120,7 +120,7 @@ export function describeHttpApi(name: string, start: () => Promise<HttpTarget>):
     test('a record that is released with delayMs returns after this time, and a gateway returns 501 and keeps the claim', async () => {
       const topic = await createTopic(1);
       const group = `/v1/groups/workers-of-${topic}`;
-      await send('PATCH', `${group}/settings`, { 'share.auto.offset.reset': 'earliest' });
+      await send('PATCH', `${group}/config`, { 'share.auto.offset.reset': 'earliest' });
       await post(`/v1/topics/${topic}/records`, { value: 'job' });
       const claimNext = async () => (await send('POST', `${group}/claims?topic=${topic}&wait=30`)).body;
       const { claim } = await claimNext();
@@ -137,7 +137,7 @@ export function describeHttpApi(name: string, start: () => Promise<HttpTarget>):
     test('a renewal acknowledges finished records and keeps the others, also if it is repeated', async () => {
       const topic = await createTopic(1);
       const group = `/v1/groups/workers-of-${topic}`;
-      await send('PATCH', `${group}/settings`, { 'share.auto.offset.reset': 'earliest' });
+      await send('PATCH', `${group}/config`, { 'share.auto.offset.reset': 'earliest' });
       await post(`/v1/topics/${topic}/records`, [{ value: 'accepted' }, { value: 'long' }, { value: 'released' }]);
       const claimAll = async () => (await send('POST', `${group}/claims?topic=${topic}&wait=10`)).body;
       const except = [
@@ -189,7 +189,7 @@ export function describeHttpApi(name: string, start: () => Promise<HttpTarget>):
     test('workers get records from all partitions of all topics while each partition has a backlog', async () => {
       const topics = [await createTopic(4), await createTopic(2)];
       const group = `/v1/groups/workers-of-${topics[0]}`;
-      await send('PATCH', `${group}/settings`, { 'share.auto.offset.reset': 'earliest' });
+      await send('PATCH', `${group}/config`, { 'share.auto.offset.reset': 'earliest' });
       const waiting = new Set<string>();
       const backlog = 200;
       for (const [index, topic] of topics.entries())
@@ -273,15 +273,15 @@ export function describeHttpApi(name: string, start: () => Promise<HttpTarget>):
     test('/v1 creates, describes, changes and deletes topics', async () => {
       const name = newTopicName();
 
-      const created = await post('/v1/topics', { name, partitions: 2, replicas: 1, settings: { 'retention.ms': 3_600_000 } });
-      expect(created).toMatchObject({ status: 201, body: { name, partitions: 2, replicas: 1 } });
+      const created = await post('/v1/topics', { name, partitions: 2, replicationFactor: 1, config: { 'retention.ms': 3_600_000 } });
+      expect(created).toMatchObject({ status: 201, body: { name, partitions: 2, replicationFactor: 1 } });
       expect((await get(`/v1/topics?search=${name}`)).body.topics.map((topic: { name: string }) => topic.name)).toContain(name);
-      expect((await send('PATCH', `/v1/topics/${name}`, { partitions: 3, settings: { 'retention.ms': null } })).body).toMatchObject({
+      expect((await send('PATCH', `/v1/topics/${name}`, { partitions: 3, config: { 'retention.ms': null } })).body).toMatchObject({
         partitions: 3,
       });
       const { body } = await get(`/v1/topics/${name}/partitions`);
       expect(body.partitions).toMatchObject([0, 1, 2].map((partition) => ({ partition, earliestOffset: 0, latestOffset: 0 })));
-      const { settings } = (await get(`/v1/topics/${name}/settings?changed=true`)).body;
+      const { config: settings } = (await get(`/v1/topics/${name}/config?changed=true`)).body;
       expect(settings.filter(({ source }: { source: string }) => source === 'topic')).toEqual([]);
       expect((await send('DELETE', `/v1/topics/${name}`)).status).toBe(204);
       expect(await get(`/v1/topics/${name}`)).toMatchObject({ status: 404, body: { code: 'UNKNOWN_TOPIC_OR_PARTITION' } });

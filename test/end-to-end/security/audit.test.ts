@@ -93,7 +93,7 @@ test.each([1, 2])('a change over HTTP on broker %i names the user, even if anoth
   const auth = 'bob:hunter2';
 
   const lines = await linesDuring(async () => {
-    await send(urlOf(id, '/v1/topics'), { method: 'POST', auth }, { name: `http-${id}`, partitions: 2, replicas: 1 });
+    await send(urlOf(id, '/v1/topics'), { method: 'POST', auth }, { name: `http-${id}`, partitions: 2, replicationFactor: 1 });
     await send(urlOf(id, `/v1/topics/http-${id}/records`), { method: 'DELETE', auth });
   });
 

@@ -13,7 +13,7 @@ const acls = [
   { user: 'admin', group: '*', allow: 'all' },
   { user: 'mallory', topic: 'dlq.jobs', allow: ['write'] },
 ] as const;
-const configs = { 'errors.deadletterqueue.group.enable': 'true' };
+const config = { 'errors.deadletterqueue.group.enable': 'true' };
 let cluster: KafkaCluster;
 
 beforeAll(async () => {
@@ -24,9 +24,9 @@ beforeAll(async () => {
       salaries: 1,
       jobs: 1,
       payments: 1,
-      'dlq.jobs': { partitions: 1, configs },
-      'dlq.others': { configs },
-      'dlq.mallory': { configs },
+      'dlq.jobs': { partitions: 1, config },
+      'dlq.others': { config },
+      'dlq.mallory': { config },
     },
   });
 }, 60_000);
@@ -39,7 +39,7 @@ async function send(user: string, method: string, path: string, body?: object) {
 }
 
 const configure = (group: string, topic: string) =>
-  send('mallory', 'PATCH', `/v1/groups/${group}/settings`, {
+  send('mallory', 'PATCH', `/v1/groups/${group}/config`, {
     'errors.deadletterqueue.topic.name': topic,
     'errors.deadletterqueue.copy.record.enable': 'true',
     'share.auto.offset.reset': 'earliest',
@@ -74,7 +74,7 @@ test('dead letters have no value until the user who configures the group may rea
 
 test('a resend writes to the topic that the share group reads, but not to a topic that only forged headers name', async () => {
   const settings = { 'errors.deadletterqueue.topic.name': 'dlq.jobs', 'share.auto.offset.reset': 'earliest' };
-  await send('admin', 'PATCH', '/v1/groups/packers/settings', settings);
+  await send('admin', 'PATCH', '/v1/groups/packers/config', settings);
   await cluster.produce('jobs', 'real');
   const { claim } = JSON.parse((await send('admin', 'POST', '/v1/groups/packers/claims?topic=jobs&wait=10')).text);
   await send('admin', 'POST', '/v1/groups/packers/claims/acknowledge', { claim, type: 'reject' });

@@ -45,7 +45,7 @@ test.each([
   'cluster retire 2 --yes',
   'cluster balance',
   'cluster status',
-  'topic alter hidden --replicas=1',
+  'topic alter hidden --replication-factor=1',
   'user list',
   'user add mallory --password-file=PASSWORD',
   'user remove alice',

@@ -94,7 +94,7 @@ describe('a client without permissions', () => {
     ...[
       { path: '/v1/goals/retire/2?dryRun=true', body: '{}' },
       { path: '/v1/goals/balance', body: '{}' },
-      { path: '/v1/goals/replicas/NAME', body: '{"replicas":2}' },
+      { path: '/v1/goals/replication-factor/NAME', body: '{"replicationFactor":2}' },
     ].flatMap(({ path, body }) => [
       { path, init: { method: 'PUT', body }, status: 403 },
       { path, init: { method: 'DELETE' }, status: 403 },

@@ -30,9 +30,9 @@ beforeAll(async () => {
     security: { users: { admin: 'secret', mallory: 'secret', writer: 'secret', reader: 'secret' }, acls, tls: false },
     topics: {
       own: 1,
-      orders: { partitions: 1, configs: validation },
-      rejecting: { configs: validation },
-      logging: { configs: { ...validation, 'schema.validation.action': 'log' } },
+      orders: { partitions: 1, config: validation },
+      rejecting: { config: validation },
+      logging: { config: { ...validation, 'schema.validation.action': 'log' } },
     },
     logger,
   });
@@ -106,7 +106,7 @@ test('a user with only WRITE cannot create a context, but can register in one th
   await admin.post('/subjects/:.new:other-value/versions', schemaWith('a'));
   expect(await register()).toMatchObject({ id: 1 });
   for (const mode of ['IMPORT', 'READWRITE']) await admin.put('/mode/unrelated', { mode });
-  expect((await send('admin', '/v1/topics/own/settings')).text).not.toContain('.new');
+  expect((await send('admin', '/v1/topics/own/config')).text).not.toContain('.new');
 });
 
 test('a topic keeps the context of its first subject when the default context gets a schema with the same id', async () => {
@@ -122,7 +122,7 @@ test('a topic keeps the context of its first subject when the default context ge
   const [seven, text] = [Buffer.of(14), Buffer.from('\x04hi')];
 
   expect(await admin.post('/subjects/:.prod:orders-value/versions', schemaWith('cents'))).toMatchObject({ id: id + 1 });
-  expect(JSON.parse((await send('admin', '/v1/topics/orders/settings')).text).settings).toContainEqual(
+  expect(JSON.parse((await send('admin', '/v1/topics/orders/config')).text).config).toContainEqual(
     expect.objectContaining({ name: 'confluent.schema.validation.context.name', value: '.prod' }),
   );
   expect(await writer.post('/subjects/orders-value/versions', schemaWith('forged', 'string'))).toMatchObject({ id: id + 1 });

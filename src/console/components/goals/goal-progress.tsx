@@ -60,7 +60,7 @@ interface Goal {
   sendCancel(): Promise<unknown>;
 }
 
-function listGoals({ retiring, balance, replicas }: Goals): Goal[] {
+function listGoals({ retiring, balance, replicationFactors }: Goals): Goal[] {
   return [
     ...retiring.map((broker) => ({
       title: `Retiring broker ${broker}`,
@@ -68,10 +68,10 @@ function listGoals({ retiring, balance, replicas }: Goals): Goal[] {
       sendCancel: () => api.cancelRetirement({ broker }),
     })),
     ...(balance ? [{ title: 'Balancing the cluster', name: 'the balancing', sendCancel: () => api.cancelBalance() }] : []),
-    ...replicas.map(({ topic, replicas: count }) => ({
+    ...replicationFactors.map(({ topic, replicationFactor: count }) => ({
       title: `Changing ${topic} to ${formatCountOf(count, 'replica')}`,
       name: `the change of ${topic}`,
-      sendCancel: () => api.cancelReplicasChange({ topic }),
+      sendCancel: () => api.cancelReplicationFactorChange({ topic }),
     })),
   ];
 }

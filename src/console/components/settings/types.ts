@@ -1,6 +1,6 @@
 import type { api } from '../../api.ts';
 
-export type Setting = Awaited<ReturnType<typeof api.getTopicSettings>>['settings'][number];
+export type Setting = Awaited<ReturnType<typeof api.getTopicConfig>>['config'][number];
 
 export interface SettingsListProps {
   readonly settings: readonly Setting[];

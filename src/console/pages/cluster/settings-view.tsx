@@ -16,7 +16,9 @@ export function BrokerSettingsView(): JSX.Element {
   );
   const change = (name: string, value: string | null, { dryRun }: { dryRun: boolean }) => {
     const settings = { [name]: value };
-    return broker === '' ? api.updateClusterSettings({ dryRun, settings }) : api.updateBrokerSettings({ broker, dryRun, settings });
+    return broker === ''
+      ? api.updateClusterConfig({ dryRun, config: settings })
+      : api.updateBrokerConfig({ broker, dryRun, config: settings });
   };
   const names = Object.fromEntries((list?.brokers ?? []).map(({ id }) => [id, `Broker ${id}`]));
   return (
@@ -39,12 +41,12 @@ export function BrokerSettingsView(): JSX.Element {
 }
 
 async function readBrokerSettings(broker: string, signal: AbortSignal): Promise<Setting[]> {
-  return (await api.getBrokerSettings({ broker }, { signal })).settings;
+  return (await api.getBrokerConfig({ broker }, { signal })).config;
 }
 
 /** Kafka only lists the changed settings of all brokers. The others, with their documentation, come from a broker that is up. */
 async function readSharedSettings(signal: AbortSignal): Promise<Setting[]> {
-  const [{ settings: changed }, { brokers }] = await Promise.all([api.getClusterSettings({}, { signal }), api.listBrokers({}, { signal })]);
+  const [{ config: changed }, { brokers }] = await Promise.all([api.getClusterConfig({}, { signal }), api.listBrokers({}, { signal })]);
   const example = brokers.find(({ fenced }) => !fenced);
   const settings = example === undefined ? [] : await readBrokerSettings(String(example.id), signal);
   // The others, such as node.id, describe only this broker.

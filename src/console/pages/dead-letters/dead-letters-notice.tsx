@@ -32,8 +32,8 @@ export function DeadLetterCount({ group }: { group: string }): JSX.Element | nul
 }
 
 function useDeadLetterTopic(group: string): string | null | undefined {
-  const { data } = useLoad((signal) => api.getGroupSettings({ group }, { signal }), [group]);
-  return data?.settings.find(({ name }) => name === 'errors.deadletterqueue.topic.name')?.value;
+  const { data } = useLoad((signal) => api.getGroupConfig({ group }, { signal }), [group]);
+  return data?.config.find(({ name }) => name === 'errors.deadletterqueue.topic.name')?.value;
 }
 
 /** A dry run of a resend. It has no data in read-only mode, which refuses the request. */

@@ -5,8 +5,8 @@ import { SettingsList } from '../../components/settings/settings-list.tsx';
 
 /** The settings of a group. Each type of group has its own, and classic groups have none. */
 export function SettingsView({ group, type }: { group: string; type: string }): JSX.Element {
-  const { data, error, reload } = useLoad((signal) => api.getGroupSettings({ group }, { signal }), [group]);
-  const settings = data?.settings.filter(({ name }) => name.startsWith(`${type}.`)) ?? [];
+  const { data, error, reload } = useLoad((signal) => api.getGroupConfig({ group }, { signal }), [group]);
+  const settings = data?.config.filter(({ name }) => name.startsWith(`${type}.`)) ?? [];
   if (data !== undefined && settings.length === 0)
     return <p class="empty">A {type} group has no settings on the brokers. Its members have their own, such as session.timeout.ms.</p>;
   return (
@@ -16,7 +16,7 @@ export function SettingsView({ group, type }: { group: string; type: string }): 
         <SettingsList
           settings={settings}
           owner="group"
-          change={(name, value, { dryRun }) => api.updateGroupSettings({ group, dryRun, settings: { [name]: value } })}
+          change={(name, value, { dryRun }) => api.updateGroupConfig({ group, dryRun, config: { [name]: value } })}
           onChanged={reload}
         />
       )}

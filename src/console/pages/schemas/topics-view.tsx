@@ -68,7 +68,7 @@ async function loadUse(subject: string, signal: AbortSignal): Promise<Use | unde
   const named = topicOfSubject(subject);
   if (named === undefined) return undefined;
   try {
-    const { settings } = await api.getTopicSettings({ topic: named.topic }, { signal });
+    const { config: settings } = await api.getTopicConfig({ topic: named.topic }, { signal });
     const values = Object.fromEntries(settings.map(({ name, value }) => [name, value]));
     const usesRecordName = (part: string) => values[`confluent.${part}.subject.name.strategy`]?.endsWith('TopicRecordNameStrategy');
     const part = named.hasRecordName && usesRecordName('key') && !usesRecordName('value') ? 'key' : named.part;

@@ -14,7 +14,7 @@ export function ReplicationFactor({ topic, onChanged }: TopicViewProps): JSX.Ele
   const [isOpen, setOpen] = useState(false);
   // A gateway has no goals, and a user without DESCRIBE on the cluster sees none. Neither can change the factor.
   const { data: goals, reload } = useGoals();
-  const target = goals?.replicas.find((each) => each.topic === topic)?.replicas;
+  const target = goals?.replicationFactors.find((each) => each.topic === topic)?.replicationFactor;
   const { data } = useLoad((signal) => api.getTopic({ topic }, { signal }), [topic, goals]);
   if (data === undefined) return null;
   const refresh = () => {
@@ -25,7 +25,7 @@ export function ReplicationFactor({ topic, onChanged }: TopicViewProps): JSX.Ele
     <>
       <p class="replication-factor">
         <span>
-          Replication factor: <strong>{data.replicas}</strong>
+          Replication factor: <strong>{data.replicationFactor}</strong>
         </span>
         {mayChange && goals !== undefined && (
           <button type="button" class="plain" aria-label="Change the replication factor" onClick={() => setOpen(true)}>
@@ -34,7 +34,7 @@ export function ReplicationFactor({ topic, onChanged }: TopicViewProps): JSX.Ele
         )}
       </p>
       {goals !== undefined && target !== undefined && <GoalProgress goals={goals} onChanged={refresh} />}
-      {isOpen && <ReplicasDialog topic={topic} current={data.replicas} onStarted={refresh} onClose={() => setOpen(false)} />}
+      {isOpen && <ReplicasDialog topic={topic} current={data.replicationFactor} onStarted={refresh} onClose={() => setOpen(false)} />}
     </>
   );
 }
@@ -55,7 +55,7 @@ function ReplicasDialog({ topic, current, ...callbacks }: ReplicasDialogProps): 
       title={`Change the replication factor of ${topic}`}
       action="Change"
       goal={isValid ? text : undefined}
-      send={(options, _, signal) => api.changeReplicas({ topic, replicas, ...options }, signal && { signal })}
+      send={(options, _, signal) => api.changeReplicationFactor({ topic, replicationFactor: replicas, ...options }, signal && { signal })}
       fewerReplicas={() => (replicas < current ? [{ topic, from: current, to: replicas }] : [])}
       {...callbacks}
     >

@@ -7,17 +7,17 @@ import { findConsequences } from './setting-consequences.ts';
 import type { TopicViewProps } from './types.ts';
 
 export function SettingsView({ topic, onChanged }: TopicViewProps): JSX.Element {
-  const { data, error, reload } = useLoad((signal) => api.getTopicSettings({ topic }, { signal }), [topic]);
+  const { data, error, reload } = useLoad((signal) => api.getTopicConfig({ topic }, { signal }), [topic]);
   return (
     <>
       <ReplicationFactor topic={topic} onChanged={onChanged} />
       <ErrorNotice error={error} retry={reload} />
       {data !== undefined && (
         <SettingsList
-          settings={data.settings}
+          settings={data.config}
           owner="topic"
-          change={(name, value, { dryRun }) => api.updateTopicSettings({ topic, dryRun, settings: { [name]: value } })}
-          findConsequences={(name, value) => findConsequences(topic, data.settings, name, value)}
+          change={(name, value, { dryRun }) => api.updateTopicConfig({ topic, dryRun, config: { [name]: value } })}
+          findConsequences={(name, value) => findConsequences(topic, data.config, name, value)}
           onChanged={() => {
             reload();
             onChanged();

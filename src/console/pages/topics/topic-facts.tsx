@@ -16,14 +16,14 @@ export interface TopicFactsProps {
 
 /** One line about a topic: its partitions, replicas, records, size, retention and schemas. */
 export function TopicFacts({ topic, data, version }: TopicFactsProps): JSX.Element {
-  const { data: settings } = useLoad((signal) => api.getTopicSettings({ topic }, { signal }), [topic, version]);
-  const values = Object.fromEntries((settings?.settings ?? []).map(({ name, value }) => [name, value ?? '']));
+  const { data: settings } = useLoad((signal) => api.getTopicConfig({ topic }, { signal }), [topic, version]);
+  const values = Object.fromEntries((settings?.config ?? []).map(({ name, value }) => [name, value ?? '']));
   const facts = [
     ...(data === undefined
       ? []
       : [
           formatCountOf(data.partitions, 'partition'),
-          formatCountOf(data.replicas, 'replica'),
+          formatCountOf(data.replicationFactor, 'replica'),
           `${formatCount(data.records)} ${Number(data.records) === 1 ? 'record' : 'records'}`,
           formatBytes(data.bytes),
         ]),

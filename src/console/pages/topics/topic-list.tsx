@@ -94,7 +94,7 @@ export function TopicList(): JSX.Element {
               render: (topic) => formatRate(rates.of(topic.name) ?? recentRateOf(topic)),
             },
             { title: 'Partitions', isNumber: true, width: 110, sort: 'partitions', render: ({ partitions }) => formatCount(partitions) },
-            { title: 'Replicas', isNumber: true, width: 90, render: ({ replicas }) => replicas },
+            { title: 'Replicas', isNumber: true, width: 90, render: ({ replicationFactor }) => replicationFactor },
           ]}
         />
       )}

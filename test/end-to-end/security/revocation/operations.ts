@@ -204,12 +204,12 @@ export const withoutRecords: readonly string[] = [
   'getHistory',
   'getBackup',
   ...`getServer getCluster listBrokers getBroker getBrokerMetrics listClients listEvents listFaults injectFaults listTopics createTopic
-    getTopic updateTopic deleteTopic listPartitions deleteRecords listTopicGroups getTopicSettings updateTopicSettings getGroupSettings
-    updateGroupSettings getBrokerSettings updateBrokerSettings getClusterSettings updateClusterSettings decodeData listGroups getGroup
+    getTopic updateTopic deleteTopic listPartitions deleteRecords listTopicGroups getTopicConfig updateTopicConfig getGroupConfig
+    updateGroupConfig getBrokerConfig updateBrokerConfig getClusterConfig updateClusterConfig decodeData listGroups getGroup
     deleteGroup getGroupOffsets commitGroupOffsets resetGroupOffsets deleteGroupOffsets listUsers setUser deleteUser listAcls createAcls
     deleteAcls listQuotas updateQuotas createTicket deleteStream getGoals retireBroker cancelRetirement balanceCluster cancelBalance
     listTransactions getTransaction abortTransaction findHangingTransactions abortHangingTransaction
-    changeReplicas cancelReplicasChange getSchemaExample getRegistry resendDeadLetters takeOverRegistry`.split(/\s+/),
+    changeReplicationFactor cancelReplicationFactorChange getSchemaExample getRegistry resendDeadLetters takeOverRegistry`.split(/\s+/),
   ...`ListOffsets Metadata OffsetCommit OffsetFetch FindCoordinator JoinGroup Heartbeat LeaveGroup SyncGroup DescribeGroups ListGroups
     SaslHandshake ApiVersions DeleteRecords InitProducerId OffsetForLeaderEpoch AddPartitionsToTxn AddOffsetsToTxn EndTxn WriteTxnMarkers
     TxnOffsetCommit DescribeAcls DescribeConfigs AlterReplicaLogDirs DescribeLogDirs SaslAuthenticate CreateDelegationToken

@@ -117,7 +117,7 @@ export class RevocationCluster {
     if (uses === 'stream') await this.#asAdmin('PUT', `/v1/stream/${name}`, []);
     else await this.#asAdmin('POST', '/v1/topics', { name: topic, partitions: 1 });
     for (const group of uses === 'queue' ? [name, `admin-${name}`] : []) {
-      await this.#asAdmin('PATCH', `/v1/groups/${group}/settings`, { 'share.auto.offset.reset': 'earliest' });
+      await this.#asAdmin('PATCH', `/v1/groups/${group}/config`, { 'share.auto.offset.reset': 'earliest' });
       await this.#asAdmin('POST', `/v1/groups/${group}/claims?topic=${topic}`);
     }
     const { ports } = this.#cluster;

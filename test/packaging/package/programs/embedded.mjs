@@ -22,7 +22,7 @@ async function sendWithKafkajs(settings, topics) {
 
 for (const storage of ['memory', 'disk']) {
   // The brokers decompress each batch, and compress it with the codec of its topic.
-  const compressed = Object.fromEntries(codecs.map((codec) => [codec, { configs: { 'compression.type': codec } }]));
+  const compressed = Object.fromEntries(codecs.map((codec) => [codec, { config: { 'compression.type': codec } }]));
   const cluster = await startCluster({ brokers: 3, storage, topics: { orders: 1, ...compressed }, timeout: 120_000 });
   const kafka = await sendWithKafkajs(cluster.clientSettings().kafkajs, ['orders', ...codecs]);
   const consumer = kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 100 });

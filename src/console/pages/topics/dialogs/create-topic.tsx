@@ -34,7 +34,7 @@ const fieldOfError: Readonly<Record<string, 'name' | 'partitions' | 'replicas'>>
 export function CreateTopic({ original, onCreated, onClose }: CreateTopicProps): JSX.Element {
   const [name, setName] = useState(original === undefined ? '' : `${original.name}-copy`);
   const [partitions, setPartitions] = useState(String(original?.partitions ?? ''));
-  const [replicas, setReplicas] = useState(String(original?.replicas ?? ''));
+  const [replicas, setReplicas] = useState(String(original?.replicationFactor ?? ''));
   const [settings, setSettings] = useState<Readonly<Record<string, string>>>({});
   const cloned = useLoad(async (signal) => original && changedSettings(original.name, signal), []);
   useEffect(() => {
@@ -48,8 +48,8 @@ export function CreateTopic({ original, onCreated, onClose }: CreateTopicProps):
   const topic = {
     name,
     ...(partitions !== '' && { partitions: Number(partitions) }),
-    ...(replicas !== '' && { replicas: Number(replicas) }),
-    ...(changes.length > 0 && { settings: Object.fromEntries(changes) }),
+    ...(replicas !== '' && { replicationFactor: Number(replicas) }),
+    ...(changes.length > 0 && { config: Object.fromEntries(changes) }),
   };
   const { error, isLoading } = useLoad(
     async (signal) => {
@@ -114,7 +114,7 @@ export function CreateTopic({ original, onCreated, onClose }: CreateTopicProps):
           type="number"
           min={1}
           value={replicas}
-          placeholder={String(defaults?.replicas ?? '')}
+          placeholder={String(defaults?.replicationFactor ?? '')}
           hint="Number of brokers that store each record."
           onChange={setReplicas}
           error={errorOf('replicas')}
@@ -128,7 +128,7 @@ export function CreateTopic({ original, onCreated, onClose }: CreateTopicProps):
         />
       )}
       <NewTopicSettings
-        defaults={defaults?.settings ?? []}
+        defaults={defaults?.config ?? []}
         values={settings}
         changed={Object.keys(cloned.data ?? {})}
         onChange={setSettings}
@@ -140,6 +140,6 @@ export function CreateTopic({ original, onCreated, onClose }: CreateTopicProps):
 
 /** The settings that differ from those of a new topic. */
 async function changedSettings(topic: string, signal: AbortSignal): Promise<Record<string, string>> {
-  const { settings } = await api.getTopicSettings({ topic, changed: true }, { signal });
+  const { config: settings } = await api.getTopicConfig({ topic, changed: true }, { signal });
   return Object.fromEntries(settings.flatMap(({ name, value, source }) => (source === 'topic' && value !== null ? [[name, value]] : [])));
 }

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import type { api } from '../../../api.ts';
 import { SettingField } from '../../../components/settings/setting-field.tsx';
 
-type NewTopicSetting = NonNullable<Awaited<ReturnType<typeof api.createTopic>>['settings']>[number];
+type NewTopicSetting = NonNullable<Awaited<ReturnType<typeof api.createTopic>>['config']>[number];
 
 export interface NewTopicSettingsProps {
   /** All settings with their defaults. */

@@ -1,0 +1,24 @@
+/**
+ * Names from before version 0.1 that scripts still use. Requests are translated before anything else reads them, so routes, access checks
+ * and the documentation know only the current names.
+ */
+
+const formerPath = /^(\/v1\/(?:cluster|(?:topics|groups|brokers)\/[^/?#]+))\/settings(?=\?|$)/;
+const formerTopicKeys = { settings: 'config', replicas: 'replicationFactor' };
+
+/** Translates `/v1/topics/orders/settings` to `/v1/topics/orders/config`. */
+export function translateFormerPath(url: string): string {
+  return url.replace(formerPath, '$1/config');
+}
+
+/** Translates the keys of a body that creates or changes a topic. A former key beside its current one stays, and fails the validation. */
+export function translateFormerKeys(routeId: string, body: unknown): unknown {
+  if ((routeId !== 'createTopic' && routeId !== 'updateTopic') || typeof body !== 'object' || body === null) return body;
+  const keys = body as Record<string, unknown>;
+  for (const [former, current] of Object.entries(formerTopicKeys)) {
+    if (!Object.hasOwn(keys, former) || Object.hasOwn(keys, current)) continue;
+    keys[current] = keys[former];
+    delete keys[former];
+  }
+  return keys;
+}
