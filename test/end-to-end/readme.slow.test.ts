@@ -1,4 +1,4 @@
-/** Runs the examples of docs/reference/original-interface.md, and checks that the README has no example that nothing runs. */
+/** Runs the curl commands of README.md and the examples of original-interface.md, and checks that no example is left out. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -17,9 +17,10 @@ const blocks = [...pages.matchAll(/^```(\w+)[^\n]*\n(.*?)^```$/gms)].map(([, lan
 /** The first words of each block in both pages, in order. */
 const firstWords = {
   clone: 'npm ci ',
+  firstRecord: `curl localhost:8080/create-topic -d '{"topic":"hello"`,
   embedded: "import { startCluster } from 'kafka-lite-cluster'",
   brokers: './kafka-lite-cluster broker --id=1',
-  http: 'curl localhost:8080/create-topic',
+  http: `curl localhost:8080/create-topic -d '{"topic":"test"`,
   dialogue: '$ ./kafka-lite-cluster producer',
 };
 const findBlock = (name: keyof typeof firstWords): readonly string[] =>
@@ -70,6 +71,14 @@ test('each documented curl command prints the response shown below it', async ()
   for (let i = 0; i < lines.length; i += 2) {
     expect((await bash(lines[i]!)).trimEnd(), lines[i]).toBe(here(lines[i + 1]!.slice('# '.length)));
   }
+});
+
+test("the README's curl commands print the record that they have written", async () => {
+  const lines = findBlock('firstRecord');
+  const outputs = [];
+  for (const line of lines) outputs.push((await bash(line)).trimEnd());
+
+  expect(outputs).toEqual(['{"status":"created"}', '{"offset":0}', lines.at(-1)!.split('# ')[1]]);
 });
 
 test('the interactive producer and consumer print the documented dialogue', { timeout: 30_000 }, async () => {
