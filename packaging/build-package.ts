@@ -3,7 +3,7 @@
  * script first, as `prepack`.
  */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { bundle, entryPoints, root } from './bundle.ts';
@@ -37,7 +37,7 @@ function writeDeclarations(directory: string): void {
 
 /** Copies the declarations that some source files need. */
 function copyDeclarations(complete: string, sources: readonly string[], directory: string): void {
-  const declarations = new Declarations(complete);
+  const declarations = new Declarations((path) => readFileSync(join(complete, path), 'utf8'));
   for (const source of sources) declarations.includeFile(relative('src', source).replaceAll('\\', '/').replace(/\.ts$/, '.d.ts'));
   for (const [path, text] of declarations.print()) {
     mkdirSync(dirname(join(directory, path)), { recursive: true });

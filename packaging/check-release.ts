@@ -1,9 +1,12 @@
 /**
  * `npm run release:check -- TAG`: fails unless this checkout can be released as TAG. Prints the release notes from CHANGELOG.md.
- * Without a tag, it checks the version in package.json, and accepts a changelog that has no date yet.
+ * Without a tag, it checks the version in package.json, and accepts a changelog that has no date yet. It also lists the public names
+ * that have disappeared since the last release.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { findLastRelease } from '../test/campaigns/upgrade/last-release.ts';
+import { listRemovedNames } from './removed-names.ts';
 
 /** The texts that name the version. */
 export interface ReleaseFiles {
@@ -36,6 +39,14 @@ export function releaseNotes(tag: string | undefined, { version, changelog, char
   return notes;
 }
 
+async function describeRemovedNames(repository: string): Promise<string> {
+  const last = await findLastRelease(repository);
+  if (last === undefined) return 'This checkout has no tag of an earlier release, so the public names were not compared.';
+  const removed = listRemovedNames(repository, last);
+  if (removed.length === 0) return `All public names of ${last} still exist.`;
+  return [`These public names of ${last} are gone or have changed. Check that CHANGELOG.md says so:`, ...removed].join('\n  ');
+}
+
 if (process.argv[1] === import.meta.filename) {
   const read = (path: string) => readFileSync(join(import.meta.dirname, '..', path), 'utf8');
   const { version } = JSON.parse(read('package.json')) as { version: string };
@@ -43,6 +54,7 @@ if (process.argv[1] === import.meta.filename) {
     const tag = process.argv[2];
     console.log(releaseNotes(tag, { version, changelog: read('CHANGELOG.md'), chart: read('deploy/kubernetes/Chart.yaml') }));
     if (tag === undefined) console.error(`\nThe files agree on version ${version}. CONTRIBUTING.md lists the steps to release it.`);
+    console.error(await describeRemovedNames(join(import.meta.dirname, '..')));
   } catch (error) {
     console.error((error as Error).message);
     process.exitCode = 1;

@@ -2,8 +2,7 @@
  * Reduces the compiler's type declarations to those that the entry points of the package need. Otherwise, a single type could pull in the
  * declarations of the whole program.
  */
-import { readFileSync } from 'node:fs';
-import { dirname, join, posix } from 'node:path';
+import { dirname, posix } from 'node:path';
 
 /** A top-level statement of a declaration file. */
 interface Statement {
@@ -38,20 +37,27 @@ const wholeFile = /^export (?:type )?\* from (['"])([^'"]+)\1;/;
 const inlineImport = /\bimport\((['"])([^'"]+)\1\)\.(\w+)/g;
 
 export class Declarations {
-  readonly #directory: string;
+  readonly #readText: (path: string) => string;
+  readonly #wholeFiles = new Set<string>();
   readonly #files = new Map<string, DeclarationFile>();
 
-  /** @param directory the output of the compiler */
-  constructor(directory: string) {
-    this.#directory = directory;
+  /** @param readText returns the compiler's output for a path such as `embed/index.d.ts` */
+  constructor(readText: (path: string) => string) {
+    this.#readText = readText;
   }
 
   /** Includes everything in a file, such as `index.d.ts`. */
   includeFile(path: string): void {
+    this.#wholeFiles.add(path);
     const { statements, links, reexported } = this.#read(path);
     for (const statement of statements) this.#include(path, statement);
     for (const link of links) if (link.keyword !== 'import') this.#include(path, link);
     for (const specifier of reexported) this.includeFile(findFile(specifier, path)!);
+  }
+
+  /** Whether users can import all exports of a file. */
+  isIncludedWhole(path: string): boolean {
+    return this.#wholeFiles.has(path);
   }
 
   /** Returns the text of each included file. */
@@ -124,7 +130,7 @@ export class Declarations {
 
   #read(path: string): DeclarationFile {
     let file = this.#files.get(path);
-    if (file === undefined) this.#files.set(path, (file = parse(readFileSync(join(this.#directory, path), 'utf8'))));
+    if (file === undefined) this.#files.set(path, (file = parse(this.#readText(path))));
     return file;
   }
 }

@@ -10,6 +10,7 @@ import { backupCostsPage } from '../benchmarks/backup/page.ts';
 import { performancePages } from '../benchmarks/report/pages.ts';
 import { httpClient } from '../packaging/http-client.ts';
 import { pictures } from '../packaging/pictures.ts';
+import { surfaceFiles } from '../packaging/public-surface.ts';
 import { clientsPage } from './compatibility/clients/versions/table.ts';
 import { acceptedDifferences } from './compatibility/differential/accepted.ts';
 import { accessByApi, accessByRegistryRoute, accessByRoute, type Grant, type RequiredAccess } from './end-to-end/security/access-table.ts';
@@ -28,6 +29,8 @@ export const generatedPages: readonly { readonly path: string; render(): string 
   { path: 'docs/reference/init.schema.json', render: initJsonSchema },
   clientsPage,
   httpClient,
+  // After the client, whose types are part of the surface.
+  ...surfaceFiles,
   ...pictures,
   ...performancePages(),
   backupCostsPage(),
