@@ -1,7 +1,7 @@
-/** Splits a comma-separated setting. Trims each element, and omits empty ones. */
-export function splitList(text: string | null | undefined): string[] {
+/** Splits a setting that is a list. Trims each element, and omits empty ones. */
+export function splitList(text: string | null | undefined, separator = ','): string[] {
   return (text ?? '')
-    .split(',')
+    .split(separator)
     .map((part) => part.trim())
     .filter((part) => part !== '');
 }

@@ -1,4 +1,5 @@
 import { type EffectiveConfigs, emptyImage, type MetadataImage } from '#metadata';
+import { splitList } from '#notation';
 import type { Platform } from '#platform';
 import { AuditLog, type Authorizer, createAuditWriter, openAuthorizer, StandardAuthorizer } from '#security';
 import type { ListenerSecurity } from '#transport';
@@ -15,12 +16,11 @@ export function createAuditLog(
 
 /** Creates the authorizer that `authorizer.class.name` selects. It uses the ACLs in the latest metadata image. */
 export function createAuthorizer(configs: EffectiveConfigs, audit: AuditLog, image: () => MetadataImage): Authorizer {
-  const read = configs.ofBroker(emptyImage);
   if (!configs.hasAuthorizer) return openAuthorizer;
-  const superUsers = read('super.users').split(';');
+  const read = configs.ofBroker(emptyImage);
   return new StandardAuthorizer({
     acls: () => image().acls,
-    superUsers: new Set(superUsers.map((name) => name.trim()).filter((name) => name !== '')),
+    superUsers: new Set(splitList(read('super.users'), ';')),
     allowsWithoutAcls: read('allow.everyone.if.no.acl.found'),
     onDenial: (denial) => audit.denial(denial),
   });

@@ -1,4 +1,5 @@
 import { emptyImage, type MetadataImage } from '#metadata';
+import { splitList } from '#notation';
 import type { Address } from '#platform';
 import type { Raft } from '#raft';
 import { Admission, type AuditLog, type Authorizer, BrokerAuthenticator } from '#security';
@@ -26,10 +27,7 @@ export function createBrokerAuthenticator(
   const { clock, network } = platform;
   const { nodeId: brokerId, peers } = config;
   const addressesOf = (id: number) => findBrokerAddresses(id, image(), raft);
-  const superUsers = configs
-    .broker(emptyImage, 'super.users')
-    .split(';')
-    .map((name) => name.trim());
+  const superUsers = splitList(configs.broker(emptyImage, 'super.users'), ';');
   const admission =
     certificates &&
     new Admission({
@@ -47,7 +45,7 @@ export function createBrokerAuthenticator(
       // A broker with --insecure gives every client full access. The new broker must not copy this setting.
       settings: () => ({ 'super.users': superUsers.filter((name) => name !== 'User:ANONYMOUS').join(';') }),
     });
-  const hasAuthorizer = Boolean(configs.broker(emptyImage, 'authorizer.class.name'));
+  const { hasAuthorizer } = configs;
   return new BrokerAuthenticator({
     brokerId,
     credentials,

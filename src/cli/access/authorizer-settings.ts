@@ -1,5 +1,6 @@
 import { type Cluster, readMetadata } from '#client';
 import { configResourceCodes, readConfig } from '#metadata';
+import { splitList } from '#notation';
 import { KafkaError } from '#protocol';
 import { describeConfigs } from '#protocol/apis/describe-configs.ts';
 
@@ -22,7 +23,7 @@ export async function readAuthorizerSettings(cluster: Cluster): Promise<Authoriz
   return {
     isEnabled: readConfig('broker', settings, 'authorizer.class.name') !== '',
     // Apache Kafka returns null, because it does not know whether the setting is a secret.
-    superUsers: superUsers === null ? undefined : new Set((superUsers ?? '').split(';').map((name) => name.trim())),
+    superUsers: superUsers === null ? undefined : new Set(splitList(superUsers, ';')),
     allowsWithoutAcls: readConfig('broker', settings, 'allow.everyone.if.no.acl.found'),
   };
 }
