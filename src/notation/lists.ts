@@ -20,3 +20,8 @@ export function ascending<Value extends string | number>(a: Value, b: Value): nu
 export function chunksOf<Element>(list: readonly Element[], size: number): Element[][] {
   return Array.from({ length: Math.ceil(list.length / size) }, (_, index) => list.slice(index * size, (index + 1) * size));
 }
+
+/** Starts a list at this index, and appends the elements before it. */
+export function rotate<Element>(list: readonly Element[], first: number): Element[] {
+  return [...list.slice(first), ...list.slice(0, first)];
+}

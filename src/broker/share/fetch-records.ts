@@ -1,5 +1,6 @@
 import { TieredReadError } from '#bucket';
 import type { AcquiredRecords, ReadBatch } from '#coordinators';
+import { rotate } from '#notation';
 import { AbortedBatches, asKafkaError, batchesIn, type ErrorName, KafkaError } from '#protocol';
 import type { ShareFetchRequest } from '#protocol/apis/share-fetch.ts';
 import type { Partition, ReadResult } from '#replication';
@@ -78,7 +79,7 @@ export async function fetchUntilDue(
   const responseMemory = new ResponseMemory(responses, { clock, connection: caller.connection });
   // Start with a different partition each time, so that a busy one cannot starve the others.
   const first = targets.length === 0 ? 0 : request.shareSessionEpoch % targets.length;
-  const order = [...targets.slice(first), ...targets.slice(0, first)];
+  const order = rotate(targets, first);
   try {
     for (let isDue = false; ; ) {
       const limits = { maxRecords: request.maxRecords, maxBytes: request.maxBytes };

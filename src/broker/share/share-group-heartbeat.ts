@@ -1,4 +1,5 @@
 import type { InitializedTopic, UninitializedTopic } from '#coordinators';
+import { rotate } from '#notation';
 import { waitUpTo } from '#platform';
 import { asKafkaError } from '#protocol';
 import { shareGroupHeartbeat } from '#protocol/apis/share-group-heartbeat.ts';
@@ -95,7 +96,7 @@ async function initializePartitions(
   const partitions = topics.flatMap((topic) => topic.partitions.map((partition) => [topic, partition] as const));
   // Start with a different partition each time, so that partitions without a coordinator do not block the others.
   const first = random.below(partitions.length);
-  const work = clock.scheduler.forEach([...partitions.slice(first), ...partitions.slice(0, first)], initialize);
+  const work = clock.scheduler.forEach(rotate(partitions, first), initialize);
   await waitUpTo(clock, maxInitializationMs, work, caller.connection?.signal);
   isDue = true;
   return [...created].flatMap(([topic, found]) => (found.length === 0 ? [] : [{ ...topic, partitions: [...found] }]));

@@ -3,6 +3,7 @@
  * emptiest broker for each partition is not enough, because the racks may leave the last partitions no choice.
  */
 import assert from 'node:assert/strict';
+import { rotate } from '#notation';
 import { getOrInsert } from '#platform';
 import { ReplicaCounts } from './replica-counts.ts';
 
@@ -160,8 +161,4 @@ function chooseFencedReplica(fenced: readonly Candidate[]): Candidate {
 function setChosen(broker: Candidate, isChosen: boolean): void {
   broker.isChosen = isChosen;
   broker.rack.isChosen = isChosen;
-}
-
-function rotate<Item>(items: readonly Item[], first: number): Item[] {
-  return [...items.slice(first), ...items.slice(0, first)];
 }
