@@ -1,4 +1,5 @@
 import type { MetadataImage, PartitionImage } from '#metadata';
+import { formatExamples } from '#notation';
 import { Backoff, backoffs, type Clock, ignoreError, type Logger, LogLimiter, Semaphore } from '#platform';
 import { KafkaError } from '#protocol';
 import {
@@ -18,7 +19,6 @@ import type { LocalPartitions } from './local-partitions.ts';
 
 /** Limits the memory of one repair. Larger damage takes several rewrites of its segment. */
 const maxPatchBytes = 32 * 1024 * 1024;
-const maxListedRanges = 3;
 const noCopy: Copy = { startOffset: -1n, endOffset: -1n, records: Buffer.alloc(0), purgedOffset: 0n };
 
 export interface PartitionRange extends OffsetRange {
@@ -76,8 +76,7 @@ export class RangeRepairs {
       segments.damagedRanges.map((range) => `${describeOffsets(range)} of ${name}`),
     );
     if (ranges.length === 0) return undefined;
-    const listed = `${ranges.slice(0, maxListedRanges).join(', ')}${ranges.length > maxListedRanges ? ', ...' : ''}`;
-    return `${listed} are damaged, and not repaired yet. Start all brokers. If no copy is left, run "topic recover"`;
+    return `${formatExamples(ranges)} are damaged, and not repaired yet. Start all brokers. If no copy is left, run "topic recover"`;
   }
 
   /** Tries the repairs whose backoff has ended. Call it periodically. */

@@ -10,6 +10,7 @@ import {
   type ReportedLog,
   type TopicImage,
 } from '#metadata';
+import { formatExamples } from '#notation';
 import { backoffMs, backoffs, type Clock, type Logger, LogLimiter, Semaphore, sleep, type Timer } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import type { AlterPartitionRequestInput, AlterPartitionResponse } from '#protocol/apis/alter-partition.ts';
@@ -191,13 +192,12 @@ export class ReplicaManager {
     const led = [...this.#withMissingOffsets].filter(({ leader, topic, index }) => leader && this.logs.hasMissingOffsets(topic, index));
     const names = [...followed, ...led].map(({ topic, index }) => `${topic}-${index}`);
     if (names.length === 0) return undefined;
-    const listed = `${names.slice(0, 3).join(', ')}${names.length > 3 ? ', ...' : ''}`;
     const restart = led.some(({ leader }) => leader!.isr.length > 1) ? 'restart this broker to copy them, or ' : '';
     const advice =
       followed.length === 0
         ? `${restart}see docs/operating/lost-disks.md`
         : `to set those of this broker aside, set unclean.leader.election.enable=true for ${followed[0]!.topic} until it is in sync`;
-    return `the leader lacks committed records of ${listed}, which another replica may have: ${advice}`;
+    return `the leader lacks committed records of ${formatExamples(names)}, which another replica may have: ${advice}`;
   }
 
   /** Describes the logs among which the controller must choose, because no replica is known to have all committed records. */

@@ -39,6 +39,7 @@ import { alterClusterGoals } from '#protocol/extensions/cluster-goals.ts';
 import { giveUpRange } from '#protocol/extensions/damaged-ranges.ts';
 import { electDesignatedLeaders, salvageReplica } from '#protocol/extensions/offline-partitions.ts';
 import { restoreRecords } from '#protocol/extensions/restore-records.ts';
+import { describeOffsets } from '#storage';
 import type { Caller } from './caller.ts';
 
 /** Maximum length of a name. A longer name is cut, and followed by its hash. */
@@ -171,7 +172,7 @@ export const changesByApi: ReadonlyMap<number, Describe<Api>> = new Map([
     { outcome: response, describe: () => `salvage the corrupt log of ${partitionName(request, image)}` },
   ]),
   entry(giveUpRange, (request, response, image) => {
-    const describe = () => `give up offsets ${request.startOffset} to ${request.endOffset - 1n} of ${partitionName(request, image)}`;
+    const describe = () => `give up ${describeOffsets(request)} of ${partitionName(request, image)}`;
     return [{ outcome: response, describe }];
   }),
   entry(restoreRecords, (request, response, image) => {
