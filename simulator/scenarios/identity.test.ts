@@ -182,5 +182,5 @@ test('clean restarts of a leader under load set no records aside (C3)', async ()
     await until(() => hosts.isReady(host));
   }
 
-  expect(cluster.running.flatMap(({ broker }) => broker.replicaManager.logs.setAsideItems)).toEqual([]);
+  expect(cluster.running.flatMap(({ broker }) => broker.telemetry.services.logDirectory.setAside.items)).toEqual([]);
 });

@@ -9,7 +9,6 @@ import {
   type LogSummary,
   PartitionNameError,
   type ReplicaLog,
-  type SetAsideItem,
   summarizeLog,
 } from '#storage';
 import { replicaKey } from './local-partitions.ts';
@@ -47,11 +46,6 @@ export class LocalLogs {
 
   constructor(options: LocalLogsOptions) {
     this.#options = options;
-  }
-
-  /** The directories that `doctor` lists as set aside. */
-  get setAsideItems(): readonly SetAsideItem[] {
-    return this.#options.logDirectory.setAside.items;
   }
 
   /** Call this with every metadata change, including those that the broker replays at startup. */
