@@ -21,6 +21,7 @@ import {
   decideStart,
   explainConflict,
   extendsWait,
+  isOnlyVoter,
   isOtherCluster,
   type Peer,
   type StartFacts,
@@ -348,7 +349,7 @@ export class IdentityCheck {
 
   get #isOnlyVoter(): boolean {
     const { voters, nodeId } = this.#options.parts.raft;
-    return voters.length === 1 && voters[0]!.id === nodeId;
+    return isOnlyVoter({ id: nodeId, voters });
   }
 
   /** Whether a peer has committed metadata that this log lacks, or records of an epoch that this voter has not led. */

@@ -12,6 +12,10 @@ const silentObserversGraceMs = 3000;
 /** Limits the wait for a voter that responds, but cannot win its election. */
 const laterVoterGraceMs = 60_000;
 
+export function isOnlyVoter({ id, voters }: { readonly id: number; readonly voters: readonly { readonly id: number }[] }): boolean {
+  return voters.length === 1 && voters[0]!.id === id;
+}
+
 export function isOtherCluster(own: Standing, other: Standing): boolean {
   return own.clusterId !== null && other.clusterId !== null && own.clusterId !== other.clusterId;
 }
@@ -71,8 +75,7 @@ const goOn = { action: 'go on' } as const;
 /** Decides whether a broker that has just started may take part in its cluster, and start elections. */
 export function decideStart(facts: StartFacts): StartDecision {
   const { own } = facts;
-  const isOnlyVoter = own.voters.length === 1 && own.voters[0]!.id === own.id;
-  if (!isOnlyVoter) return findOtherCluster(facts) ?? (own.isHeld ? decideColdStart(facts) : goOn);
+  if (!isOnlyVoter(own)) return findOtherCluster(facts) ?? (own.isHeld ? decideColdStart(facts) : goOn);
   const decision = own.isHeld ? (checkClaim(facts) ?? decideAlone(facts)) : goOn;
   return decision.action === 'wait' ? (findOtherCluster(facts) ?? decision) : decision;
 }
@@ -172,7 +175,7 @@ export function explainConflict(
   const older = voters.filter((voter) => voter.clusterId === own.clusterId && voter.logEndOffset > 0n && voter.lastEpoch < own.lastEpoch);
   // In one history, a majority has each committed epoch, and a log has all that was committed before its last epoch.
   const forgetful = new Set(older.filter(({ lastEpoch }) => lastEpoch < own.committed.epoch).map(({ id }) => id));
-  const leadsAlone = ({ id, voters, isHeld }: Standing) => !isHeld && voters.length === 1 && voters[0]!.id === id;
+  const leadsAlone = (voter: Standing) => !voter.isHeld && isOnlyVoter(voter);
   const fork = older.find(
     (voter) => lacks(voter.committed) || leadsAlone(voter) || (!voter.isHeld && 2 * forgetful.size > own.voters.length),
   );
