@@ -6,7 +6,6 @@ import { maxOffset, type ResponseOf } from '#protocol';
 import { awaitBackup, writeStates } from '#protocol/extensions/backup.ts';
 import type { Raft } from '#raft';
 import type { Partition, ReplicaManager } from '#replication';
-import { staysWritableWithoutReplica } from '../replicas/replaceable-replica.ts';
 
 const peerTimeoutMs = 1000;
 /** How long a broker waits for an upload that no record depends on, for a controller, or for the release of the prefix. */
@@ -54,9 +53,11 @@ export class LastUpload {
   }
 
   /** Whether this broker refuses new records for a partition that it leads. */
-  closes({ topic, index: partition }: Partition): boolean {
+  closes({ topic, index }: Partition): boolean {
     const { nodeId, image, configs } = this.#options;
-    return this.#isLast || !staysWritableWithoutReplica({ topic, partition }, { nodeId, image: image(), configs });
+    const state = image().topics.byName(topic)?.partitions[index];
+    if (this.#isLast || state === undefined || state.leader === -1) return true;
+    return state.isr.filter((id) => id !== nodeId).length < configs.minInsyncReplicas(image(), topic, index);
   }
 
   /** @returns a sentence about the records that stay behind; undefined if the bucket has all of them */

@@ -1,9 +1,6 @@
 type ConfigPrefix = 'offsets.topic' | 'transaction.state.log' | 'share.coordinator.state.topic';
 
-/**
- * An internal topic that stores the state of a coordinator. Most fields are names of broker
- * configs, such as `offsets.topic.num.partitions`.
- */
+/** An internal topic that stores the state of a coordinator. Most fields are names of broker configs. */
 export interface InternalTopic {
   readonly name: string;
   readonly partitions: `${ConfigPrefix}.num.partitions`;
