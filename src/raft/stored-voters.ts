@@ -10,11 +10,9 @@ import { votingMembers } from './voters.ts';
  * @returns undefined if the broker belongs to no cluster yet, or if its metadata log is corrupt
  */
 export async function readStoredVoters(disk: Disk, root: string): Promise<readonly number[] | undefined> {
-  const directory = `${root}/${metadataTopicName}-0`;
-  if (disk.stat(directory) === undefined) return undefined;
-  const names = disk.list(directory).sort().reverse();
+  const { directory, snapshot, segments } = listFiles(disk, root);
   // The last VotersRecord is valid. If the log contains none, it is in the latest snapshot.
-  const files = [...names.filter((name) => name.endsWith('.log')), ...names.filter((name) => name.endsWith('.checkpoint')).slice(0, 1)];
+  const files = [segments.toReversed(), snapshot ?? []].flat();
   try {
     for (const name of files) {
       const voters = readBatchInfos(batchesIn(await readFile(disk, `${directory}/${name}`))).findLast((info) => info.voters)?.voters;
@@ -31,11 +29,9 @@ export async function readStoredVoters(disk: Disk, root: string): Promise<readon
  * @throws KafkaError, ProtocolError if a file is corrupt
  */
 export async function readStoredMetadata(disk: Disk, root: string): Promise<DeliveredSnapshot> {
-  const directory = `${root}/${metadataTopicName}-0`;
-  const names = disk.stat(directory) === undefined ? [] : disk.list(directory).sort();
-  const snapshot = names.findLast((name) => name.endsWith('.checkpoint'));
+  const { directory, snapshot, segments } = listFiles(disk, root);
   const stored = { endOffset: BigInt(snapshot?.split('-')[0] ?? 0), leaderEpoch: 0, lastContainedLogTimestamp: 0, records: [] as Buffer[] };
-  for (const name of [snapshot ?? [], names.filter((name) => name.endsWith('.log'))].flat()) {
+  for (const name of [snapshot ?? [], segments].flat()) {
     for (const batch of batchesIn(await readFile(disk, `${directory}/${name}`))) {
       if (name !== snapshot && batch.baseOffset < stored.endOffset) continue;
       if (!batch.isValidCrc()) throw new KafkaError('CORRUPT_MESSAGE', `${directory}/${name} is corrupt`);
@@ -45,6 +41,14 @@ export async function readStoredMetadata(disk: Disk, root: string): Promise<Deli
     }
   }
   return stored;
+}
+
+/** Names the latest snapshot, and the segments in ascending order. */
+function listFiles(disk: Disk, root: string) {
+  const directory = `${root}/${metadataTopicName}-0`;
+  const names = disk.stat(directory) === undefined ? [] : disk.list(directory).sort();
+  const segments = names.filter((name) => name.endsWith('.log'));
+  return { directory, snapshot: names.findLast((name) => name.endsWith('.checkpoint')), segments };
 }
 
 async function readFile(disk: Disk, path: string): Promise<Buffer> {
