@@ -1,7 +1,7 @@
-/** Splits a comma-separated setting. Trims each element, and omits empty ones. */
-export function splitList(text: string | null | undefined): string[] {
+/** Splits a setting that is a list. Trims each element, and omits empty ones. */
+export function splitList(text: string | null | undefined, separator = ','): string[] {
   return (text ?? '')
-    .split(',')
+    .split(separator)
     .map((part) => part.trim())
     .filter((part) => part !== '');
 }
@@ -9,6 +9,11 @@ export function splitList(text: string | null | undefined): string[] {
 /** Lists broker ids in words: "broker 1", "brokers 1 and 2", "brokers 1, 2 and 3". */
 export function formatBrokerIds(ids: readonly number[]): string {
   return ids.length === 1 ? `broker ${ids[0]}` : `brokers ${ids.slice(0, -1).join(', ')} and ${ids.at(-1)}`;
+}
+
+/** Lists the first three elements: "a, b, c, ...". */
+export function formatExamples(examples: readonly string[]): string {
+  return `${examples.slice(0, 3).join(', ')}${examples.length > 3 ? ', ...' : ''}`;
 }
 
 /** Compares two values for `sort`, in ascending order. Texts are compared by code units, so the order does not depend on the locale. */
@@ -19,4 +24,9 @@ export function ascending<Value extends string | number>(a: Value, b: Value): nu
 /** Splits a list into parts of at most `size` elements. */
 export function chunksOf<Element>(list: readonly Element[], size: number): Element[][] {
   return Array.from({ length: Math.ceil(list.length / size) }, (_, index) => list.slice(index * size, (index + 1) * size));
+}
+
+/** Starts a list at this index, and appends the elements before it. */
+export function rotate<Element>(list: readonly Element[], first: number): Element[] {
+  return [...list.slice(first), ...list.slice(0, first)];
 }
