@@ -22,3 +22,9 @@ export function parseSize(text: string): number | undefined {
 export function pluralize(count: number, noun: string, formatCount: (count: number) => string = String): string {
   return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
 }
+
+/** Lists at most `max` names: `a, b and 3 more`. @param total the length of the whole list, if `names` is only its start */
+export function listFirst(names: readonly string[], max: number, total = names.length): string {
+  const listed = names.slice(0, max);
+  return `${listed.join(', ')}${total > listed.length ? ` and ${total - listed.length} more` : ''}`;
+}

@@ -1,5 +1,5 @@
 /** The text formats that the command line, the HTTP API and the console share. This folder imports nothing, and also runs in browsers. */
-export { formatBytes, pluralize } from './amounts.ts';
+export { formatBytes, listFirst, pluralize } from './amounts.ts';
 export { originOfDeadLetter, resendGroupOf } from './dead-letters.ts';
 export { decodeText } from './decode-text.ts';
 export { durationExamples, formatDuration, parseDuration } from './duration.ts';

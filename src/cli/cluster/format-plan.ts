@@ -1,5 +1,5 @@
 import { type GoalPlan, nameOf } from '#client';
-import { formatBrokerIds, formatBytes, formatDuration, pluralize } from '#notation';
+import { formatBrokerIds, formatBytes, formatDuration, listFirst, pluralize } from '#notation';
 import { formatIds, formatTable } from '../common/table.ts';
 
 /** Longer lists would not fit on a screen. `--json` has more. */
@@ -51,8 +51,8 @@ export function formatWork(work: Pick<GoalPlan, 'remainingMoves' | 'remainingByt
 export function describeFewerReplicas({ fewerReplicas }: GoalPlan): string | undefined {
   if (fewerReplicas.length === 0) return undefined;
   const changes = [...Map.groupBy(fewerReplicas, ({ from, to }) => `from ${from} to ${to}`)].map(([change, topics]) => {
-    const names = topics.slice(0, maxListedTopics).map(({ topic }) => topic);
-    return `${change} for ${names.join(', ')}${topics.length > names.length ? ` and ${topics.length - names.length} more` : ''}`;
+    const names = topics.map(({ topic }) => topic);
+    return `${change} for ${listFirst(names, maxListedTopics)}`;
   });
   return `Too few brokers stay, so the replication factor falls ${changes.join(', and ')}.`;
 }

@@ -1,4 +1,4 @@
-import { formatBrokerIds, formatBytes, formatDuration, pluralize, resendGroupOf } from '#notation';
+import { formatBrokerIds, formatBytes, formatDuration, listFirst, pluralize, resendGroupOf } from '#notation';
 import { commandLine } from '#platform/command-line.ts';
 import { awayAfterMs, type PartitionFacts, slowestUsualCommitMs } from '#protocol/extensions/group-history.ts';
 import { hasWaitingRecords } from '../groups/lag.ts';
@@ -245,7 +245,7 @@ function findUnassignedPartitions(group: Situation): Finding | undefined {
   return {
     level: first.waitingMs < 0 ? 'note' : 'problem',
     title: 'Partitions without an owner',
-    evidence: `For ${duration(first.unassignedMs)}, the group has not assigned ${listSome(byTopic.slice(0, maxNamedTopics), byTopic.length)} to a member that subscribes to the topic.`,
+    evidence: `For ${duration(first.unassignedMs)}, the group has not assigned ${listFirst(byTopic, maxNamedTopics)} to a member that subscribes to the topic.`,
     nextStep:
       group.history!.subscriptions.length > 0
         ? 'Subscribe all members to the same topics, or give each service its own group id. A new group starts at auto.offset.reset.'
@@ -267,7 +267,7 @@ function findDifferentSubscriptions(group: Situation): Finding | undefined {
   if (subscriptions.length === 0 || group.late.length + unassignedPartitionsOf(group).length === 0) return undefined;
   const sentences = subscriptions.map(({ clientId, members, topics, topicCount }) => {
     const verb = members === 1 ? 'subscribes' : `and ${pluralize(members - 1, 'other member')} subscribe`;
-    return `Client ${JSON.stringify(clientId)} ${verb} to ${listSome(topics, topicCount) || 'nothing'}.`;
+    return `Client ${JSON.stringify(clientId)} ${verb} to ${listFirst(topics, topics.length, topicCount) || 'nothing'}.`;
   });
   return {
     level: 'note',
@@ -516,10 +516,6 @@ function longestWaitFirst(a: GroupPosition, b: GroupPosition): number {
 
 function placeOf({ topic, partition, currentOffset }: GroupPosition): Pick<Finding, 'topic' | 'partition' | 'offset'> {
   return { topic, partition, ...(currentOffset !== null && { offset: currentOffset }) };
-}
-
-function listSome(names: readonly string[], total: number): string {
-  return `${names.join(', ')}${total > names.length ? ` and ${total - names.length} more` : ''}`;
 }
 
 function alsoIn({ length }: readonly unknown[]): string {

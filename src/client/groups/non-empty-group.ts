@@ -1,3 +1,4 @@
+import { listFirst, pluralize } from '#notation';
 import { KafkaError } from '#protocol';
 import type { DescribedGroup } from './describe-groups.ts';
 
@@ -8,14 +9,9 @@ const maxListedMembers = 3;
  * @param operation end of the phrase "the group cannot ...", such as "be deleted"
  */
 export function nonEmptyGroupError({ groupId, state, members }: DescribedGroup, operation: string): KafkaError {
-  const listed = members
-    .slice(0, maxListedMembers)
-    .map(({ memberId, clientId, host }) => `${memberId} (client ${clientId} at ${stripLeadingSlash(host)})`);
-  const more = members.length > maxListedMembers ? ` and ${members.length - maxListedMembers} more` : '';
+  const names = members.map(({ memberId, clientId, host }) => `${memberId} (client ${clientId} at ${stripLeadingSlash(host)})`);
   const description =
-    members.length === 0
-      ? `is ${state}`
-      : `has ${members.length === 1 ? '1 member' : `${members.length} members`}: ${listed.join(', ')}${more}`;
+    members.length === 0 ? `is ${state}` : `has ${pluralize(members.length, 'member')}: ${listFirst(names, maxListedMembers)}`;
   return new KafkaError(
     'NON_EMPTY_GROUP',
     `group ${groupId} ${description}. It cannot ${operation} while it has members. Stop them first; crashed members are removed after their session timeout.`,

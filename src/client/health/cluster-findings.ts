@@ -1,4 +1,5 @@
 import type { Layout } from '#metadata';
+import { listFirst } from '#notation';
 import { commandLine } from '#platform/command-line.ts';
 import { type CertificateExpiry, certificateFindings } from './certificate-findings.ts';
 import { type ClockSkew, clockFindings } from './clock-findings.ts';
@@ -180,7 +181,6 @@ function isBelowMinIsr({ isr, replicas, minIsr }: PartitionStatus): boolean {
 }
 
 function listNames(partitions: readonly { name: string }[]): string {
-  const names = partitions.slice(0, maxListedNames).map(({ name }) => name);
-  const more = partitions.length - names.length;
-  return `${names.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+  const names = partitions.map(({ name }) => name);
+  return listFirst(names, maxListedNames);
 }

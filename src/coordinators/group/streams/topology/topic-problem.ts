@@ -1,3 +1,5 @@
+import { listFirst } from '#notation';
+
 import { type MemberStatus, statusCodes } from '../status.ts';
 
 /** Topics are missing or have wrong numbers of partitions, so a streams group cannot assign its tasks yet. */
@@ -14,6 +16,5 @@ const maxListedTopics = 3;
 
 /** Lists the first topics of a possibly long list. */
 export function summarizeTopics(names: readonly string[]): string {
-  const more = names.length - maxListedTopics;
-  return names.slice(0, maxListedTopics).join(', ') + (more > 0 ? ` and ${more} more` : '');
+  return listFirst(names, maxListedTopics);
 }
