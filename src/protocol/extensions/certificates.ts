@@ -1,7 +1,6 @@
 /** The APIs with which brokers renew their certificates, and with which `cluster rotate-ca` replaces the CA. Certificates and keys are PEM. */
-import { array, bool, defineApi, errorCode, int32, string } from '../schema/index.ts';
-
-const outcome = () => ({ errorCode: errorCode(), errorMessage: string({ nullable: '0+', default: null }) });
+import { array, bool, defineApi, int32, string } from '../schema/index.ts';
+import { outcome } from './outcome.ts';
 
 /** DescribeCertificates: returns the CAs that a broker trusts, and what its next certificate must contain. */
 export const describeCertificates = defineApi({

@@ -1,7 +1,6 @@
 /** The APIs with which an operator gives the controller goals: retire a broker, balance the cluster, change a replication factor. */
-import { array, bool, defineApi, errorCode, int32, int64, string, struct } from '../schema/index.ts';
-
-const outcome = () => ({ errorCode: errorCode(), errorMessage: string({ nullable: '0+', default: null }) });
+import { array, bool, defineApi, int32, int64, string, struct } from '../schema/index.ts';
+import { outcome } from './outcome.ts';
 
 /** The responses list at most this many moves. Their totals count all moves. */
 export const maxListedMoves = 1000;

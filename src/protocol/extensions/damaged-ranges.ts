@@ -1,7 +1,6 @@
 /** The APIs that repair or give up damaged offsets of a usable log. */
-import { bool, bytes, defineApi, errorCode, int32, int64, string, uuid } from '../schema/index.ts';
-
-const outcome = () => ({ errorCode: errorCode(), errorMessage: string({ nullable: '0+', default: null }) });
+import { bool, bytes, defineApi, int32, int64, uuid } from '../schema/index.ts';
+import { outcome } from './outcome.ts';
 
 /** `endOffset` is exclusive. */
 const range = () => ({ topicId: uuid(), partition: int32(), startOffset: int64(), endOffset: int64() });

@@ -1,7 +1,6 @@
 /** The APIs with which `topic recover` examines and brings back partitions that have no leader. */
-import { array, bool, defineApi, errorCode, int32, int64, string, uuid } from '../schema/index.ts';
-
-const outcome = () => ({ errorCode: errorCode(), errorMessage: string({ nullable: '0+', default: null }) });
+import { array, bool, defineApi, int32, int64, string, uuid } from '../schema/index.ts';
+import { outcome } from './outcome.ts';
 
 const offlinePartition = () => ({
   topicId: uuid(),
