@@ -1,6 +1,7 @@
 import { alterSettings } from '#client';
 import type { DescribedTopic } from '#init';
 import type { TopicImage } from '#metadata';
+import { getOrInsert } from '#platform';
 import { KafkaError } from '#protocol';
 import type { Partition } from '#replication';
 import type { DirectCluster } from './direct-cluster.ts';
@@ -30,14 +31,14 @@ export class EmptiedTopics {
   }
 
   #emptyPartition(cluster: DirectCluster, { name, id }: TopicImage, index: number): Promise<unknown> {
-    if (!this.#firstOffsets.has(id)) this.#firstOffsets.set(id, []);
+    const firstOffsets = getOrInsert(this.#firstOffsets, id, () => []);
     let endOffset: bigint | undefined;
     return retryUntil(cluster.clock, `emptying ${name}-${index}`, async () => {
       const partition = leaderOf(cluster, name, index);
       // Records above the high watermark belong to the last test too. Deleting fails until they are committed.
       if (endOffset === undefined || endOffset > partition.log.logEndOffset) endOffset = partition.log.logEndOffset;
       if (endOffset > partition.highWatermark) return `only ${partition.highWatermark} of ${endOffset} records are committed`;
-      this.#firstOffsets.get(id)![index] = endOffset;
+      firstOffsets[index] = endOffset;
       return { found: await partition.deleteRecordsBefore(endOffset, deletionTimeoutMs, { evenIfCompacted: true }) };
     });
   }

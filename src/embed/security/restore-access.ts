@@ -1,6 +1,6 @@
 import { removeAcls, removeCredential, toAclFilters } from '#client';
 import type { Description } from '#init';
-import { type MetadataImage, quotaEntityParts, scramMechanismCodes } from '#metadata';
+import { quotaEntityParts, scramMechanismCodes } from '#metadata';
 import { KafkaError } from '#protocol';
 import { alterClientQuotas } from '#protocol/apis/alter-client-quotas.ts';
 import { type Acl, aclKey, hasOtherPassword } from '#security';
@@ -12,7 +12,7 @@ import type { DirectCluster } from '../direct-cluster.ts';
  */
 export async function removeOtherAccess(cluster: DirectCluster, { users, acls }: Description): Promise<void> {
   await removeClientQuotas(cluster);
-  const { scramCredentials } = imageOf(cluster);
+  const { scramCredentials } = cluster.image;
   for (const name of scramCredentials.users()) {
     const password = users.find((user) => user.name === name)?.password;
     if (password !== undefined && !(await hasOtherPassword(scramCredentials, name, password))) continue;
@@ -24,9 +24,7 @@ export async function removeOtherAccess(cluster: DirectCluster, { users, acls }:
 /** @throws KafkaError */
 export async function removeOtherAcls(cluster: DirectCluster, acls: readonly Acl[]): Promise<void> {
   const wanted = new Set(acls.map(aclKey));
-  const others = imageOf(cluster)
-    .acls.all()
-    .filter((acl) => !wanted.has(aclKey(acl)));
+  const others = cluster.image.acls.all().filter((acl) => !wanted.has(aclKey(acl)));
   const filters = others.flatMap((acl) =>
     toAclFilters({ resources: [acl], rules: [acl], hosts: [acl.host] }, { withPatterns: false }).map((filter) => ({
       ...filter,
@@ -41,18 +39,12 @@ export async function removeOtherAcls(cluster: DirectCluster, acls: readonly Acl
 }
 
 async function removeClientQuotas(cluster: DirectCluster): Promise<void> {
-  const entries = imageOf(cluster)
-    .clientQuotas.all()
-    .map(({ entity, values }) => ({
-      entity: quotaEntityParts(entity),
-      ops: [...values.keys()].map((key) => ({ key, value: 0, remove: true })),
-    }));
+  const entries = cluster.image.clientQuotas.all().map(({ entity, values }) => ({
+    entity: quotaEntityParts(entity),
+    ops: [...values.keys()].map((key) => ({ key, value: 0, remove: true })),
+  }));
   if (entries.length === 0) return;
   const response = await cluster.send('controller', alterClientQuotas, { entries, validateOnly: false });
   for (const { errorCode, errorMessage } of response.entries)
     if (errorCode !== 'NONE') throw new KafkaError(errorCode, `removing a client quota: ${errorMessage ?? errorCode}`);
-}
-
-function imageOf(cluster: DirectCluster): MetadataImage {
-  return cluster.image;
 }
