@@ -6,8 +6,6 @@ import { parsePort } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 
-type Settings = ConfigTexts;
-
 /** The listeners of a broker and their advertised addresses, from flags and Kafka's settings. */
 export interface Listeners {
   /** The name of the inter-broker listener. */
@@ -44,7 +42,7 @@ export function normalizeListenerNames(settings: Map<string, string>): void {
  */
 export function readListeners(
   flags: { port?: string; listen?: string[]; advertise?: string },
-  settings: Settings,
+  settings: ConfigTexts,
   hostName = 'localhost',
 ): Listeners {
   const listed = parseListeners('listeners', settings);
@@ -79,7 +77,7 @@ export function readListeners(
 function findMainListener(
   listed: readonly ListenerEntry[],
   controllers: ReadonlySet<string>,
-  settings: Settings,
+  settings: ConfigTexts,
 ): ListenerEntry | undefined {
   if (listed.length === 0) return undefined;
   if (!rolesOf(settings).isBroker) return listed.find(({ name }) => controllers.has(name)) ?? listed[0];
@@ -112,7 +110,7 @@ export function findSpecificHost(hosts: readonly string[]): string | undefined {
   return external ?? (acceptsLocalhost ? undefined : hosts[0]);
 }
 
-function advertisedListeners(settings: Settings, names: readonly string[], hostName: string): Map<string, Address> {
+function advertisedListeners(settings: ConfigTexts, names: readonly string[], hostName: string): Map<string, Address> {
   const advertised = new Map<string, Address>();
   for (const { name, hosts, port } of parseListeners('advertised.listeners', settings)) {
     const whole = settings.get('advertised.listeners')!;
@@ -129,7 +127,7 @@ function advertisedListeners(settings: Settings, names: readonly string[], hostN
  * Parses a list of listeners. Entries with the same name and port become one listener that listens on several addresses.
  * @throws UsageError
  */
-function parseListeners(setting: string, settings: Settings): ListenerEntry[] {
+function parseListeners(setting: string, settings: ConfigTexts): ListenerEntry[] {
   const text = settings.get(setting) ?? '';
   const listed: ListenerEntry[] = [];
   for (const entry of splitList(text)) {

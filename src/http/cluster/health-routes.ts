@@ -64,7 +64,7 @@ export const healthRoutes: readonly Route[] = [
         const { ready, why } = context.server.readiness();
         if (!ready) return notReadyError(why);
         const lag = context.broker?.catchUp.explain();
-        return lag === undefined ? undefined : catchingUpError(lag);
+        return lag === undefined ? undefined : new HttpProblem(503, 'NOT_READY', lag, { details: { status: 'catching-up' } });
       });
       return { status: 'caught-up' };
     },
@@ -93,10 +93,6 @@ export const healthRoutes: readonly Route[] = [
 /** Everyone may use these routes, but not everyone may learn the names of topics. */
 function maySeeTopicNames({ caller }: RouteContext): boolean {
   return caller.mayAsFilter('describe', 'cluster');
-}
-
-function catchingUpError(why: string): HttpProblem {
-  return new HttpProblem(503, 'NOT_READY', why, { details: { status: 'catching-up' } });
 }
 
 /** A gateway stores nothing, so it can always stop. */
