@@ -22,7 +22,7 @@ export function runsInImage(environment: Environment): boolean {
  */
 export async function expectBrokers(disk: Disk, ids: readonly number[]): Promise<boolean> {
   if ((readTextIfExists(disk, brokersFile) ?? ids.join()) !== ids.join()) return false;
-  await disk.replace(brokersFile, Buffer.from(ids.join())).catch(ignoreError);
+  await tryToSave(disk, brokersFile, ids.join());
   await Promise.all(ids.map((id) => saveHealth(disk, id, 'it has not started yet')));
   return true;
 }
@@ -59,7 +59,12 @@ export async function reportHealth(
 }
 
 function saveHealth(disk: Disk, id: number, health: string): Promise<void> {
-  return disk.replace(healthFileOf(id), Buffer.from(`${health}\n`)).catch(ignoreError);
+  return tryToSave(disk, healthFileOf(id), `${health}\n`);
+}
+
+/** Ignores a failure, because a broker also works without these files. */
+function tryToSave(disk: Disk, path: string, text: string): Promise<void> {
+  return disk.replace(path, Buffer.from(text)).catch(ignoreError);
 }
 
 /** How the commands in a container reach its brokers. */
@@ -75,7 +80,7 @@ export async function saveBrokerAddress(
   bootstrapServers: string,
   route?: Contact['route'],
 ): Promise<void> {
-  await disk.replace(addressFile, Buffer.from(JSON.stringify({ bootstrapServers, route }))).catch(ignoreError);
+  await tryToSave(disk, addressFile, JSON.stringify({ bootstrapServers, route }));
 }
 
 /** Returns the address of {@link saveBrokerAddress}, if there is one. */
@@ -111,7 +116,7 @@ export function readFormattedUsers(disk: Disk): FormattedUser[] {
 
 /** Tells tools that {@link saveFormattedUsers} comes too late. A broker calls it before it reads the users. */
 export async function markBrokerStart(disk: Disk): Promise<void> {
-  await disk.replace(startFile, Buffer.alloc(0)).catch(ignoreError);
+  await tryToSave(disk, startFile, '');
 }
 
 /** Whether a broker in this container has called {@link markBrokerStart}. It may not have an address yet. */
