@@ -47,7 +47,7 @@ export interface ClientConnection {
   readonly closed: boolean;
   /** Whether the client has closed or reset the connection before the server did. Its last requests may still be in progress. */
   readonly isClosedByClient?: boolean;
-  /** Whether responses to this client may contain file ranges. False for example with TLS. */
+  /** Whether responses to this client may contain file ranges. With TLS, the connection reads and encrypts them. */
   readonly sendsFiles: boolean;
   /** Ignores further requests, and ends the connection after the responses to the requests in progress. */
   closeAfterResponses(): void;
