@@ -1,4 +1,5 @@
 import { EffectiveConfigs, MetadataLoader } from '#metadata';
+import { ascending } from '#notation';
 import { ignoreError, type Platform } from '#platform';
 import { readStoredMetadata } from '#raft';
 import { UsageError } from '../cli-error.ts';
@@ -21,7 +22,7 @@ export async function checkReplicas({ brokers, dataDirectory, properties }: Clus
   const configs = new EffectiveConfigs({ nodeId: -1, properties });
   for (const { name, partitions } of image.topics.all()) {
     for (const { partition, replicas, isr, elr } of partitions) {
-      const missing = replicas.filter(isLeftOut).sort();
+      const missing = replicas.filter(isLeftOut).sort(ascending);
       const hasEnough = replicas.length - missing.length >= configs.minInsyncReplicas(image, name, partition);
       if (missing.length === 0 || (hasEnough && ![...isr, ...elr].every(isLeftOut))) continue;
       throw new UsageError(
