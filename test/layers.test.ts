@@ -83,6 +83,14 @@ test.each([
   expect(programImports.filter(({ from, text }) => files.test(from) && statement.test(text)).map(({ from }) => from)).toEqual([user]);
 });
 
+test('only checkFormatAndLock locks a data directory, so that no command changes one of a newer format', () => {
+  const programFiles = paths.filter((path) => !/^platform\/|(\.test|\/testing[\w-]*)\.tsx?$/.test(path));
+
+  expect(programFiles.filter((path) => /disk\.lock\(/i.test(readFileSync(join(root, path), 'utf8')))).toEqual([
+    'storage/recovery/check-format.ts',
+  ]);
+});
+
 // Biome's noImportCycles would double the time of `npm run lint`, and cannot express the rule after this one.
 test('no files of src/ import each other in a cycle, not even through types or dynamic imports', () => {
   expect(findCycles(localImports)).toEqual([]);

@@ -1,6 +1,6 @@
 import { type Address, formatAddress, type Platform, UserError } from '#platform';
 import { createKey, requestToJoin, SecurityFiles } from '#security';
-import { readMetaProperties } from '#storage';
+import { checkDataFormat, checkFormatAndLock, readMetaProperties, UnknownFormatError } from '#storage';
 
 /** The address of a broker, and a token with which this broker can join its cluster. */
 export interface Invitation {
@@ -33,12 +33,13 @@ export async function joinCluster(invitation: Invitation, options: JoinOptions, 
   try {
     // Fail before the token is used up if the directory is not writable.
     platform.disk.makeDirectory(directory ?? parentDirectory);
-    if (directory !== undefined) platform.disk.lock(directory).release();
+    if (directory !== undefined) checkFormatAndLock(platform.disk, directory).release();
     const { privateKey, publicKey } = createKey();
     const clusterId = directory === undefined ? undefined : readMetaProperties(platform.disk, directory)?.clusterId;
     const response = await requestToJoin(broker, { joinToken, brokerId: id, clusterId, hosts, publicKey }, platform);
     const { brokerId, authorities, peers } = response;
     const files = new SecurityFiles({ ...platform, dataDirectory: directory ?? `${parentDirectory}/${brokerId}` });
+    checkDataFormat(platform.disk, files.dataDirectory);
     const settings = new Map([
       ...options.settings,
       ...Object.entries(response.settings),
@@ -51,6 +52,7 @@ export async function joinCluster(invitation: Invitation, options: JoinOptions, 
     await files.trust(authorities.map((certificate) => ({ certificate, key: keys.get(certificate) })));
     return files;
   } catch (error) {
+    if (error instanceof UnknownFormatError) throw error;
     throw new UserError(`Cannot join the cluster at ${formatAddress(broker)}: ${(error as Error).message}.`, {
       cause: error,
     });

@@ -2,6 +2,7 @@ import { decodeText, parseProperties } from '#notation';
 import { type Disk, DiskError, nodePlatform } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ClientCredentials } from '#security';
+import { ownFiles } from '#storage/format/own-files.ts';
 import { CliError } from './cli-error.ts';
 import { listDefaultDirectories } from './data-directories.ts';
 import { exitCodes } from './exit-codes.ts';
@@ -125,7 +126,7 @@ export function secureBrokerHint(disk: Disk): string {
 
 function findAdminSettings(disk: Disk): string | undefined {
   try {
-    const files = listDefaultDirectories(disk).map((directory) => `${directory}/security/client.properties`);
+    const files = listDefaultDirectories(disk).map((directory) => `${directory}/${ownFiles.security}/client.properties`);
     return files.find((path) => disk.stat(path) !== undefined);
   } catch (error) {
     // The data may belong to another user. The caller reports a more important error.

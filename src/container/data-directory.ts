@@ -1,5 +1,6 @@
 import { splitList } from '#notation';
 import { type Disk, type Environment, readTextIfExists } from '#platform';
+import { ownFiles } from '#storage/format/own-files.ts';
 import { readMountedSettings } from './mounted-settings.ts';
 import type { SetUp } from './set-up.ts';
 
@@ -37,7 +38,7 @@ export function refuseDataOfKafka(setUp: SetUp, directory: string): void {
   const properties = setUp.read(`${directory}/meta.properties`);
   // Java writes the date into a comment.
   if (properties === undefined || !/^(#\s*\w.*\d:\d\d:\d\d|version=0)/m.test(properties)) return;
-  if (setUp.disk.stat(`${directory}/metadata-election.json`) !== undefined) return;
+  if (setUp.disk.stat(`${directory}/${ownFiles.electionCopy}`) !== undefined) return;
   const usedZooKeeper = /^version=0/m.test(properties);
   const keep = usedZooKeeper ? 'copy the topics with `topic copy`' : `stop all brokers and run \`adopt\` on their directories`;
   setUp.refuse(

@@ -1,4 +1,5 @@
 import { type Address, type Disk, NodeDisk, readTextIfExists } from '#platform';
+import { checkDataFormat } from '#storage';
 import { OptionError } from './option-error.ts';
 
 const manifestFile = 'cluster.json';
@@ -46,7 +47,7 @@ export function writeSnapshot(directory: string, manifest: SnapshotManifest, bro
   }
 }
 
-/** @throws OptionError if there is no snapshot, or its format is not supported */
+/** @throws OptionError if there is no snapshot, or its format is not supported; UnknownFormatError */
 export function readManifest(directory: string): SnapshotManifest {
   const host = new NodeDisk();
   const path = `${directory}/${manifestFile}`;
@@ -59,8 +60,9 @@ export function readManifest(directory: string): SnapshotManifest {
       'fromSnapshot',
       directory,
       `the snapshot has format ${found}, but this version reads format ${snapshotFormat}`,
-      'Take a new snapshot',
+      'Use the version that wrote it, or take a new snapshot',
     );
+  for (const { id } of manifest.brokers) checkDataFormat(host, `${directory}/${id}`);
   return manifest;
 }
 

@@ -21,6 +21,7 @@ import {
   SystemRandom,
   silentLogger,
 } from '#platform';
+import { checkDataFormat } from '#storage';
 import { applySetUp } from './apply-set-up.ts';
 import { BrokerControls } from './broker-controls.ts';
 import { ClientActivity } from './client-activity.ts';
@@ -180,6 +181,8 @@ function createBrokers(
     const disk: Disk = directory === undefined ? memoryDisk() : new NodeDisk();
     return { id, disk, path: directory === undefined ? `/broker-${id}` : `${directory}/${id}` };
   });
+  // Check all directories before any broker starts.
+  for (const { disk, path } of data) checkDataFormat(disk, path);
   if (manifest !== undefined) for (const each of data) restoreBroker(options.fromSnapshot!, each);
   const formerAddresses = (id: number) => manifest?.brokers.find((broker) => broker.id === id)?.addresses ?? [];
   const advertised = (id: number): Address[] =>

@@ -1,15 +1,14 @@
 import type { Disk } from '#platform';
+import { ownFiles } from '#storage/format/own-files.ts';
 import { malformedFileError, readJson, removeFile } from './small-files.ts';
 import type { FormationState } from './types.ts';
-
-const formationFile = 'formation.json';
 
 /**
  * Reads `formation.json`, which keeps the original `--peers` while a cluster is being formed. Returns undefined if the file does not exist.
  * @throws Error naming the file if it is corrupt
  */
 export function readFormation(disk: Disk, directory: string): FormationState | undefined {
-  const path = `${directory}/${formationFile}`;
+  const path = `${directory}/${ownFiles.formation}`;
   const state = readJson(disk, path);
   return state === undefined ? undefined : parseFormation(path, state);
 }
@@ -30,6 +29,6 @@ export function parseFormation(path: string, { founded, named }: Record<string, 
 
 /** Writes `formation.json`, or deletes the file if `formation` is undefined. The change is durable when the promise resolves. */
 export async function writeFormation(disk: Disk, directory: string, formation: FormationState | undefined): Promise<void> {
-  if (formation === undefined) await removeFile(disk, directory, formationFile);
-  else await disk.replace(`${directory}/${formationFile}`, Buffer.from(JSON.stringify(formation)));
+  if (formation === undefined) await removeFile(disk, directory, ownFiles.formation);
+  else await disk.replace(`${directory}/${ownFiles.formation}`, Buffer.from(JSON.stringify(formation)));
 }

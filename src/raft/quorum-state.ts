@@ -1,10 +1,10 @@
 import type { Disk } from '#platform';
 import { zeroUuid } from '#protocol';
+import { ownFiles } from '#storage/format/own-files.ts';
 import { malformedFileError, readJson, readJsonWithChecksum, removeFile, writeJsonWithChecksum } from './small-files.ts';
 import type { ElectionState } from './types.ts';
 
 const quorumStateFile = 'quorum-state';
-const electionCopyFile = 'metadata-election.json';
 
 /** Location of `quorum-state` and its copy, which contain the epoch, vote and leader. */
 export interface ElectionFiles {
@@ -35,7 +35,7 @@ export function readElection({ disk, directory, root }: ElectionFiles): StoredEl
   const path = `${directory}/${quorumStateFile}`;
   const main = tryReadElection(() => parseElection(path, readJson(disk, path)));
   const copy = tryReadElection(() =>
-    parseElection(`${root}/${electionCopyFile}`, readJsonWithChecksum(disk, `${root}/${electionCopyFile}`)),
+    parseElection(`${root}/${ownFiles.electionCopy}`, readJsonWithChecksum(disk, `${root}/${ownFiles.electionCopy}`)),
   );
   if (copy.corruption !== undefined) {
     if (main.election === undefined) throw main.corruption ?? copy.corruption;
@@ -63,12 +63,12 @@ export async function writeElection({ disk, directory, root }: ElectionFiles, el
     data_version: 1,
   };
   await disk.replace(`${directory}/${quorumStateFile}`, Buffer.from(JSON.stringify(state)));
-  await writeJsonWithChecksum(disk, `${root}/${electionCopyFile}`, state);
+  await writeJsonWithChecksum(disk, `${root}/${ownFiles.electionCopy}`, state);
 }
 
 /** Deletes the copy of `quorum-state`. Only a replica that also gives up its directory id may forget its votes (R2). */
 export function forgetElection({ disk, root }: ElectionFiles): Promise<void> {
-  return removeFile(disk, root, electionCopyFile);
+  return removeFile(disk, root, ownFiles.electionCopy);
 }
 
 /** Reads the ids in `controller.quorum.voters` from the `quorum-state` of Apache Kafka. Returns none for a dynamic quorum. */

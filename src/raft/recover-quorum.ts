@@ -1,6 +1,6 @@
 import type { Platform } from '#platform';
 import { buildRecordBatch, KafkaError } from '#protocol';
-import { defaultLogConfig, LogDirectory, readMetaProperties } from '#storage';
+import { checkDataFormat, defaultLogConfig, LogDirectory, readMetaProperties } from '#storage';
 import type { RaftListener } from './commit-feed.ts';
 import { buildRaftBatch, encodeControlRecord } from './control-records.ts';
 import { deliverLog } from './deliver-log.ts';
@@ -56,6 +56,7 @@ export interface SurvivingLog {
 export async function recoverQuorum(options: QuorumRecoveryOptions): Promise<SurvivingLog> {
   const { directory: root, execute, platform } = options;
   const { clock, disk, log: logger } = platform;
+  checkDataFormat(disk, root);
   const { clusterId, directoryId, nodeId } = readMetaProperties(disk, root) ?? {};
   if (clusterId === undefined || directoryId === undefined || nodeId === undefined)
     throw new KafkaError('INVALID_REQUEST', 'the directory is not the data directory of a broker that belongs to a cluster');

@@ -1,9 +1,8 @@
 import type { Disk } from '#platform';
+import { ownFiles } from '#storage/format/own-files.ts';
 import { parseFormation } from './formation-file.ts';
 import { malformedFileError, readJsonWithChecksum, removeFile, writeJsonWithChecksum } from './small-files.ts';
 import type { EpochEnd, FormationState } from './types.ts';
-
-const repairFile = 'metadata-repair.json';
 
 /** Progress of the repair of a corrupt metadata log. Stored on disk, so that the repair continues after a restart. */
 export interface RepairState {
@@ -20,7 +19,7 @@ export interface RepairState {
  * @throws Error naming the file if it is corrupt
  */
 export function readRepair(disk: Disk, root: string): RepairState | undefined {
-  const path = `${root}/${repairFile}`;
+  const path = `${root}/${ownFiles.metadataRepair}`;
   const state = readJsonWithChecksum(disk, path);
   if (state === undefined) return undefined;
   const { endOffset, epoch, formation, settingAside } = state;
@@ -37,10 +36,10 @@ export function readRepair(disk: Disk, root: string): RepairState | undefined {
 /** Writes `metadata-repair.json`, or deletes the file if `repair` is undefined. The change is durable when the promise resolves. */
 export async function writeRepair(disk: Disk, root: string, repair: RepairState | undefined): Promise<void> {
   if (repair === undefined) {
-    await removeFile(disk, root, repairFile);
+    await removeFile(disk, root, ownFiles.metadataRepair);
     return;
   }
   const { formation, repairTarget, settingAside } = repair;
   const content = { epoch: repairTarget.epoch, endOffset: String(repairTarget.endOffset), settingAside };
-  await writeJsonWithChecksum(disk, `${root}/${repairFile}`, formation === undefined ? content : { ...content, formation });
+  await writeJsonWithChecksum(disk, `${root}/${ownFiles.metadataRepair}`, formation === undefined ? content : { ...content, formation });
 }

@@ -1,6 +1,14 @@
 import type { Address, Platform } from '#platform';
 import { buildRecordBatch, KafkaError, zeroUuid } from '#protocol';
-import { defaultLogConfig, type Log, LogDirectory, type LogDirectoryOptions, type PartitionLog, readMetaProperties } from '#storage';
+import {
+  checkDataFormat,
+  defaultLogConfig,
+  type Log,
+  LogDirectory,
+  type LogDirectoryOptions,
+  type PartitionLog,
+  readMetaProperties,
+} from '#storage';
 import type { RaftListener } from './commit-feed.ts';
 import { buildRaftBatch, encodeControlRecord } from './control-records.ts';
 import { deliverLog } from './deliver-log.ts';
@@ -63,6 +71,8 @@ export class StoppedQuorum {
     { platform, directories, configFor }: StoppedQuorumOptions,
     prepare: (quorum: StoppedQuorum) => Promise<void>,
   ): Promise<StoppedQuorum> {
+    // Check all first, because opening a directory changes it.
+    for (const root of directories) checkDataFormat(platform.disk, root);
     const voters: StoppedVoter[] = [];
     const quorum = new StoppedQuorum(platform, voters);
     try {

@@ -12,6 +12,7 @@ export type { DiskMonitor } from './disk/disk-monitor.ts';
 export { findFullVolume, spaceForRecords } from './disk/free-space.ts';
 export type { FlushListener } from './durability/flusher.ts';
 export { readCleanShutdownMarker } from './format/clean-shutdown.ts';
+export { UnknownFormatError } from './format/data-format.ts';
 export { EpochCache } from './format/epoch-cache.ts';
 export {
   CorruptLogError,
@@ -24,13 +25,15 @@ export {
 export { firstIndexWhere } from './format/first-index.ts';
 export { defaultLogConfig, type LogConfig } from './format/log-config.ts';
 export { checkMetaProperties, type MetaProperties, readMetaProperties, writeMetaProperties } from './format/meta-properties.ts';
-export { explainUnfinishedRestore, restoreMarkerFile } from './format/restore-marker.ts';
+export { ownFiles } from './format/own-files.ts';
+export { explainUnfinishedRestore } from './format/restore-marker.ts';
 export { checkBatchSize } from './log/append-checks.ts';
 export type { AppendInfo, AppendOptions, Log, ReplicaLog } from './log/log.ts';
 export { assertOffsetsInOrder } from './log/log.ts';
 export { PartitionLog } from './log/partition-log.ts';
 export type { FileBatches } from './read/file-batches.ts';
 export { findTimestampInBatches, type RecordsFor, type TimestampedOffset } from './read/log-reader.ts';
+export { checkDataFormat, checkFormatAndLock } from './recovery/check-format.ts';
 export { type Finding as RecoveryFinding, findingRows } from './recovery/findings.ts';
 export type { SetAsideItem } from './recovery/set-aside.ts';
 export { verifyDirectory } from './recovery/verify-directory.ts';

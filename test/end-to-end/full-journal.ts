@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { closeSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildRecordBatch } from '#protocol';
+import { ownFiles } from '#storage/format/own-files.ts';
 import { FrameBuilder } from '#storage/journal/frame.ts';
-import { journalFileNames } from '#storage/journal/read-journal.ts';
 import type { BrokerProcesses } from '../support/broker-processes.ts';
 import { KafkaClient } from '../support/kafka-client.ts';
 
@@ -47,7 +47,7 @@ export async function crashWithFullJournal(cluster: BrokerProcesses, options: Fu
   const frame = new FrameBuilder();
   records.writeInt32BE(0, leaderEpochAt);
   let [sequence, partition] = [1, 0];
-  for (const name of journalFileNames) {
+  for (const name of ownFiles.journal) {
     const file = openSync(join(cluster.dataDirectoryOf(1), name), 'w');
     for (let size = 0; size + frame.sizeWith(records.length) <= fileBytes; ) {
       do {

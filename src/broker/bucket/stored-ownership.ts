@@ -3,8 +3,7 @@ import type { Ownership } from '#bucket';
 import { bucketOwnershipConfig, clusterConfigRecords, type MetadataImage } from '#metadata';
 import { type Disk, readTextIfExists } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
-
-export const claimFile = 'bucket.claim';
+import { ownFiles } from '#storage/format/own-files.ts';
 
 /** What `--restore-if-empty` leaves in a data directory. */
 export interface StoredClaim {
@@ -25,11 +24,11 @@ export function ownershipRecords(image: MetadataImage, ownership: Ownership): Me
 }
 
 export function readClaim(disk: Disk, directory: string): StoredClaim | undefined {
-  const text = readTextIfExists(disk, `${directory}/${claimFile}`);
+  const text = readTextIfExists(disk, `${directory}/${ownFiles.bucketClaim}`);
   return text === undefined ? undefined : JSON.parse(text);
 }
 
 export async function saveClaim(disk: Disk, directory: string, claim: StoredClaim): Promise<void> {
   disk.makeDirectory(directory);
-  await disk.replace(`${directory}/${claimFile}`, Buffer.from(JSON.stringify(claim)));
+  await disk.replace(`${directory}/${ownFiles.bucketClaim}`, Buffer.from(JSON.stringify(claim)));
 }

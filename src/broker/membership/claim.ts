@@ -1,10 +1,7 @@
 /** A broker that has found out that its address belongs to another cluster, or to a later state of its own, leaves its history. */
 import { type Address, type Disk, formatAddress, type Logger, type Random } from '#platform';
 import { ClusterMismatchError, leaveQuorum, metadataTopicName, readJsonWithChecksum, removeFile, writeJsonWithChecksum } from '#raft';
-import { type LogDirectory, readMetaProperties, writeMetaProperties } from '#storage';
-
-/** Keeps the claim until the broker has followed it, so that a restart does not serve the abandoned history again. */
-const claimFile = 'claim.json';
+import { type LogDirectory, ownFiles, readMetaProperties, writeMetaProperties } from '#storage';
 
 /** The cluster that a broker's address belongs to. */
 export type Claim = {
@@ -30,7 +27,7 @@ export function hasOwnData(logDirectory: LogDirectory, claim: Claim): boolean {
 }
 
 export function saveClaim(disk: Disk, logDirectory: LogDirectory, claim: Claim): Promise<void> {
-  return writeJsonWithChecksum(disk, `${logDirectory.path}/${claimFile}`, claim);
+  return writeJsonWithChecksum(disk, `${logDirectory.path}/${ownFiles.clusterClaim}`, claim);
 }
 
 /** The error with which a claimed broker ends its run. @param clusterId the cluster of its data directory */
@@ -58,7 +55,7 @@ export function claimError(logDirectory: LogDirectory, clusterId: string | undef
  */
 export async function followClaim(disk: Disk, logDirectory: LogDirectory, random: Random, log: Logger): Promise<Claim | undefined> {
   const { path } = logDirectory;
-  const claim = readJsonWithChecksum(disk, `${path}/${claimFile}`) as Claim | undefined;
+  const claim = readJsonWithChecksum(disk, `${path}/${ownFiles.clusterClaim}`) as Claim | undefined;
   const properties = claim && readMetaProperties(disk, path);
   if (claim === undefined || properties === undefined) return undefined;
   if (claim.alone !== undefined && hasOwnData(logDirectory, claim)) return claim;
@@ -72,5 +69,5 @@ export async function followClaim(disk: Disk, logDirectory: LogDirectory, random
 }
 
 export function removeClaim(disk: Disk, { path }: LogDirectory): Promise<void> {
-  return removeFile(disk, path, claimFile);
+  return removeFile(disk, path, ownFiles.clusterClaim);
 }

@@ -14,6 +14,7 @@ import {
 import { KafkaError, type RequestOf, type ResponseInput } from '#protocol';
 import { compareClusters, type Standing } from '#protocol/extensions/compare-clusters.ts';
 import { ClusterMismatchError, readJsonWithChecksum, writeJsonWithChecksum } from '#raft';
+import { ownFiles } from '#storage/format/own-files.ts';
 import type { BrokerParts } from '../broker-parts.ts';
 import { interBrokerAddress } from '../replicas/replication-peers.ts';
 import { claimError, hasOwnData, hasRecords, removeClaim, saveClaim } from './claim.ts';
@@ -28,7 +29,6 @@ import {
   yieldsToLateBroker,
 } from './identity-rules.ts';
 
-const peersFile = 'peers.json';
 const intervalMs = 1000;
 /** The interval while this broker is a held voter. */
 const heldIntervalMs = 100;
@@ -206,7 +206,7 @@ export class IdentityCheck {
     const addresses = peers.map(formatAddress);
     if (addresses.join() === this.#formerPeers.join()) return;
     this.#formerPeers = addresses;
-    this.#inBackground(writeJsonWithChecksum(platform.disk, `${parts.logDirectory.path}/${peersFile}`, { addresses }));
+    this.#inBackground(writeJsonWithChecksum(platform.disk, `${parts.logDirectory.path}/${ownFiles.peers}`, { addresses }));
   }
 
   async #claim(address: Address, member: Member): Promise<void> {
@@ -434,7 +434,7 @@ function logEndOf({ lastEpoch: epoch, logEndOffset: endOffset }: Standing) {
 /** The file is only a hint: without it, the only voter waits for more peers. */
 function readPeers(disk: Disk, directory: string): readonly string[] {
   try {
-    return (readJsonWithChecksum(disk, `${directory}/${peersFile}`)?.['addresses'] as string[] | undefined) ?? [];
+    return (readJsonWithChecksum(disk, `${directory}/${ownFiles.peers}`)?.['addresses'] as string[] | undefined) ?? [];
   } catch {
     return [];
   }

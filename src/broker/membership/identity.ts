@@ -1,5 +1,6 @@
 import type { Disk, Random } from '#platform';
 import {
+  checkDataFormat,
   checkMetaProperties,
   explainUnfinishedRestore,
   LogDirectoryError,
@@ -24,9 +25,10 @@ export class Identity {
 
   /**
    * Checks that a data directory belongs to this broker. Does not lock or change the directory.
-   * @throws LogDirectoryError if the directory belongs to another broker, or is not completely restored
+   * @throws UnknownFormatError; LogDirectoryError if the directory belongs to another broker, or is not completely restored
    */
   static check(disk: Disk, directory: string, nodeId: number): void {
+    checkDataFormat(disk, directory);
     const unfinished = explainUnfinishedRestore(disk, directory);
     if (unfinished !== undefined) throw new LogDirectoryError(directory, unfinished);
     const found = readMetaProperties(disk, directory);

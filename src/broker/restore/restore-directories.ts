@@ -2,7 +2,7 @@ import { BucketError, type PointChoice, type RestoredPartition, type RestorePoin
 import { EffectiveConfigs, encodeRecord, imageToRecords, type MetadataImage, metadataVersionOf } from '#metadata';
 import { background, type Platform } from '#platform';
 import { metadataLogConfig, metadataTopicName, writeNewQuorum } from '#raft';
-import { LogDirectory, type PartitionLog, readCleanShutdownMarker, writeMetaProperties } from '#storage';
+import { checkDataFormat, LogDirectory, type PartitionLog, readCleanShutdownMarker, writeMetaProperties } from '#storage';
 import { transactionsTopic } from '../coordination/internal-topics.ts';
 import { clusterIdOf, newOrigin, originOf, randomOf } from './cluster-id.ts';
 import { fenceProducers } from './fence-producers.ts';
@@ -71,6 +71,7 @@ interface Content extends Omit<RestorePlan, 'bytes'> {
  * reason of the signal
  */
 export async function restoreDirectories(options: RestoreOptions): Promise<RestorePlan> {
+  for (const { disk, path } of options.targets) checkDataFormat(disk, path);
   const marker = options.targets.map(readMarker).find((found) => found !== undefined);
   if (marker === undefined) for (const target of options.targets) checkEmpty(target);
   const choice = JSON.stringify(options.choice ?? {});

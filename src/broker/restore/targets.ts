@@ -1,9 +1,7 @@
 /** The data directories of a restore, before and after their logs are written. */
 import { formatBytes } from '#notation';
 import { type Disk, ifExists, readTextIfExists } from '#platform';
-import { findFullVolume, readMetaProperties, restoreMarkerFile } from '#storage';
-import { secureMarkerFile } from '#storage/format/restore-marker.ts';
-import { claimFile } from '../bucket/stored-ownership.ts';
+import { checkFormatAndLock, findFullVolume, ownFiles, readMetaProperties } from '#storage';
 import { RestoreError } from './restore-error.ts';
 
 /** The data directory of one broker. */
@@ -23,7 +21,7 @@ export interface RestoreMarker {
 }
 
 export function readMarker({ disk, path }: RestoreTarget): RestoreMarker | undefined {
-  const text = readTextIfExists(disk, `${path}/${restoreMarkerFile}`);
+  const text = readTextIfExists(disk, `${path}/${ownFiles.unfinishedRestore}`);
   return text === undefined ? undefined : (JSON.parse(text) as RestoreMarker);
 }
 
@@ -58,7 +56,7 @@ export function checkRoom(targets: readonly RestoreTarget[], bytesOf: (brokerId:
 export async function markUnfinished(target: RestoreTarget, content: Omit<RestoreMarker, 'brokerId'>): Promise<void> {
   const { id: brokerId, disk, path } = target;
   disk.makeDirectory(path);
-  const lock = disk.lock(path);
+  const lock = checkFormatAndLock(disk, path);
   try {
     // A broker may have used the directory since the first check.
     checkEmpty(target);
@@ -67,22 +65,23 @@ export async function markUnfinished(target: RestoreTarget, content: Omit<Restor
       for (const name of listContent(target)) await disk.removeInBackground(`${path}/${name}`);
       await disk.syncDirectory(path);
     }
-    await disk.replace(`${path}/${restoreMarkerFile}`, Buffer.from(JSON.stringify({ ...content, brokerId })));
+    await disk.replace(`${path}/${ownFiles.unfinishedRestore}`, Buffer.from(JSON.stringify({ ...content, brokerId })));
   } finally {
     lock.release();
   }
 }
 
 export async function markFinished({ disk, path }: RestoreTarget, isSecure: boolean): Promise<void> {
-  if (isSecure) await disk.replace(`${path}/${secureMarkerFile}`, Buffer.from('This is the restore of a secure cluster.\n'));
-  disk.remove(`${path}/${restoreMarkerFile}`);
+  if (isSecure) await disk.replace(`${path}/${ownFiles.restoredSecureCluster}`, Buffer.from('This is the restore of a secure cluster.\n'));
+  disk.remove(`${path}/${ownFiles.unfinishedRestore}`);
   await disk.syncDirectory(path);
 }
 
 /** Leaves out what a new volume has, and what `--secure` and `--restore-if-empty` create before the restore. */
 function listContent({ disk, path }: RestoreTarget): string[] {
   const isContent = (name: string) =>
-    !['lost+found', 'security'].includes(name) && !['.lock', restoreMarkerFile, claimFile].some((start) => name.startsWith(start));
+    !['lost+found', ownFiles.security].includes(name) &&
+    !['.lock', ownFiles.unfinishedRestore, ownFiles.bucketClaim].some((start) => name.startsWith(start));
   return (ifExists(() => disk.list(path)) ?? []).filter(isContent);
 }
 

@@ -3,14 +3,13 @@ import { isAbsolute, relative, sep } from 'node:path';
 import type { BucketOptions } from '#broker';
 import type { BucketAccess } from '#bucket';
 import { type Disk, directoryOfObjectStore, isError, ObjectStoreError, type Platform, readTextIfExists, resultWithin } from '#platform';
+import { ownFiles } from '#storage/format/own-files.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type BucketFlags, explainBucketError, findBucketUrl, openBucket } from '../common/bucket-flags.ts';
 import { printNotice } from '../print.ts';
 
 /** A bucket that does not respond delays the start by this time. */
 const checkTimeoutMs = 4000;
-/** The file in a data directory that names the bucket of the last start. */
-const locationFile = 'bucket.location';
 
 export interface BrokerBucket {
   /** Undefined without --bucket. The caller closes its store. */
@@ -34,7 +33,7 @@ export async function checkBucketFlags(flags: BucketFlags): Promise<void> {
  * @param directories the data directories of the brokers
  */
 export async function openBrokerBucket(flags: BucketFlags, directories: readonly string[], disk: Disk): Promise<BrokerBucket> {
-  const files = directories.map((directory) => `${directory}/${locationFile}`).filter((path) => disk.stat(path) !== undefined);
+  const files = directories.map((directory) => `${directory}/${ownFiles.bucketLocation}`).filter((path) => disk.stat(path) !== undefined);
   const earlier = files.flatMap((path) => readTextIfExists(disk, path)?.trim() ?? []);
   const url = findBucketUrl(flags);
   if (url === undefined) {
@@ -100,5 +99,5 @@ export async function checkBucket(
 /** Saves the location of the bucket in a data directory, if the bucket responds. See {@link openBrokerBucket}. */
 export async function rememberBucket({ store }: BucketAccess, directory: string, disk: Disk): Promise<void> {
   await Array.fromAsync(store.list('probes/', { limit: 1 }));
-  await disk.replace(`${directory}/${locationFile}`, Buffer.from(`${store.location}\n`));
+  await disk.replace(`${directory}/${ownFiles.bucketLocation}`, Buffer.from(`${store.location}\n`));
 }

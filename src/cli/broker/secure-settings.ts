@@ -12,9 +12,10 @@ import type { ConfigTexts } from '#metadata';
 import { parseProperties, splitList } from '#notation';
 import { type Disk, formatAddress, type Platform, wildcardAddresses } from '#platform';
 import { explainInvalidName, SecurityFiles } from '#security';
-import { readMetaProperties } from '#storage';
+import { checkFormatAndLock, readMetaProperties, UnknownFormatError } from '#storage';
 import { defaultBrokerDirectory, defaultDataDirectory, listDefaultDirectories } from '../data-directories.ts';
 import type { HostEnvironment } from '../host-environment.ts';
+import { refuseUnknownFormat } from './data-format.ts';
 import { acceptInvitation, chooseListeners, readInvitation } from './invitation.ts';
 import { type BrokerFlags, type BrokerSettings, readBrokerFlags } from './options.ts';
 import { reachableAddresses } from './own-address.ts';
@@ -40,6 +41,7 @@ export async function loadBrokerSettings(
 ): Promise<LoadedSettings> {
   const choice = readSecurityFlags(flags, host.environment);
   const found = findDataDirectory(flags, platform, environment);
+  if (found !== undefined) refuseUnknownFormat(platform.disk, [found]);
   let files = found === undefined ? undefined : openSecurityFiles(found, platform);
   const hasJoined = files?.exists === true;
   const invitation = await readInvitation(flags.join, { environment: host.environment, disk: platform.disk, hasJoined });
@@ -140,9 +142,11 @@ function findStoppedBroker(platform: Platform): string | undefined {
 
 function isLocked(directory: string, disk: Disk): boolean {
   try {
-    disk.lock(directory).release();
+    checkFormatAndLock(disk, directory).release();
     return false;
-  } catch {
+  } catch (error) {
+    // Otherwise the broker would join again with a new directory.
+    if (error instanceof UnknownFormatError) throw error;
     return true;
   }
 }

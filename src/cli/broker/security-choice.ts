@@ -1,6 +1,6 @@
 import { type Disk, isLoopback } from '#platform';
 import { hideSecret, quoteForShell } from '#platform/command-line.ts';
-import { secureMarkerFile } from '#storage/format/restore-marker.ts';
+import { ownFiles } from '#storage/format/own-files.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { HostEnvironment } from '../host-environment.ts';
@@ -56,7 +56,7 @@ export function isSecureBroker(settings: ListenerSettings): boolean {
 
 /** Calls {@link requireSameSecurity} if a restore has written one of these data directories. */
 export function requireRestoredSecurity(disk: Disk, directories: readonly (string | undefined)[], security: StartSecurity): void {
-  const restored = directories.find((path) => path !== undefined && disk.stat(`${path}/${secureMarkerFile}`) !== undefined);
+  const restored = directories.find((path) => path !== undefined && disk.stat(`${path}/${ownFiles.restoredSecureCluster}`) !== undefined);
   if (restored !== undefined) requireSameSecurity(`The data in ${restored}`, security);
 }
 

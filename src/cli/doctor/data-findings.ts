@@ -1,7 +1,7 @@
 import { type Finding, setAsideFindings } from '#client/health/index.ts';
 import { formatBytes, pluralize } from '#notation';
 import { DiskError, inspectDirectoryLock, nodePlatform } from '#platform';
-import { findingRows, type RecoveryFinding, verifyDirectory } from '#storage';
+import { findingRows, type RecoveryFinding, UnknownFormatError, verifyDirectory } from '#storage';
 import { type Progress, progressBar } from '../common/progress.ts';
 import { adviseOnDiskError } from '../disk-advice.ts';
 
@@ -30,6 +30,7 @@ export async function dataFindings(path: string): Promise<Finding[]> {
     }
     return [summary, ...describeFindings(findings), ...setAsideFindings('Set aside', setAside)];
   } catch (error) {
+    if (error instanceof UnknownFormatError) return [{ what, level: 'fail', seen: error.message }];
     if (!(error instanceof DiskError)) throw error;
     const advice = adviseOnDiskError(error);
     return [{ what, level: 'fail', seen: error.message, ...(advice !== undefined && { advice }) }];

@@ -2,6 +2,7 @@ import { openSecurityFiles } from '#certificates';
 import { pluralize } from '#notation';
 import { nodePlatform } from '#platform';
 import { createJoinToken, maxJoinsPerToken, type SecurityFiles } from '#security';
+import { refuseUnknownFormat } from '../broker/data-format.ts';
 import { findSecureBrokers } from '../broker/secure-settings.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { defaultDataDirectory } from '../data-directories.ts';
@@ -21,6 +22,7 @@ export function printJoinToken(flags: JoinTokenFlags): ExitCode {
   const platform = nodePlatform();
   const dataDirectory = flags.data ?? process.env['KAFKA_LOG_DIRS'];
   const directories = dataDirectory === undefined ? findSecureBrokers(platform).map((each) => each.dataDirectory) : [dataDirectory];
+  refuseUnknownFormat(platform.disk, directories);
   const brokers = directories.map((directory) => openSecurityFiles(directory, platform));
   // A broker that has missed a rotation may still have the key of the old CA.
   const holders = brokers.filter((each) => each.tokenIssuer() !== undefined);

@@ -1,9 +1,11 @@
 import { secureCluster } from '#certificates';
 import { type Disk, DiskError, findListenError, type Platform } from '#platform';
+import { checkFormatAndLock } from '#storage';
 import { explainUnfinishedRestore } from '#storage/format/restore-marker.ts';
 import { checkRestoreIfEmpty, needsRestore, restoreIfEmpty } from '../backup/restore-if-empty.ts';
 import { warnIfUnknown } from '../broker/advertised-host.ts';
 import { checkBucket, checkBucketFlags, openBrokerBucket } from '../broker/bucket.ts';
+import { refuseUnknownFormat } from '../broker/data-format.ts';
 import { loadInit } from '../broker/load-init.ts';
 import {
   isSecureBroker,
@@ -40,10 +42,12 @@ export async function prepareCluster(flags: UpFlags, platform: Platform): Promis
   const host = hostEnvironment();
   const security = readSecurityFlags(flags, host.environment);
   const plan = planCluster({ ...flags, ...security, port: await choosePort(flags, platform) }, platform.disk, environment);
-  checkDataDirectories(plan, platform.disk);
+  const brokerDirectories = plan.brokers.flatMap(({ directory }) => directory ?? []);
   const used = (plan.dataDirectory === undefined ? [] : idsWithData(platform.disk, plan.dataDirectory)).map(
     (id) => `${plan.dataDirectory}/${id}`,
   );
+  refuseUnknownFormat(platform.disk, [...used, ...brokerDirectories]);
+  checkDataDirectories(plan, platform.disk);
   const restores = flags.restoreIfEmpty === true && needsRestore(platform.disk, used);
   if (!restores) {
     // The brokers without such a directory could form an empty cluster.
@@ -53,7 +57,6 @@ export async function prepareCluster(flags: UpFlags, platform: Platform): Promis
     if (hasMore()) await (await import('./check-replicas.ts')).checkReplicas(plan, platform);
   }
   if (security.secure && flags.memory) throw memoryError('--secure');
-  const brokerDirectories = plan.brokers.flatMap(({ directory }) => directory ?? []);
   const files = await secureCluster(brokerDirectories, security.secure, platform, host.environment);
   if (files === undefined) requireSecurityChoice({ hosts: plan.hosts }, security, host.args);
   for (const note of plan.notes) printNotice(`note: ${note}`);
@@ -73,7 +76,7 @@ function checkDataDirectories({ brokers, dataDirectory }: Pick<ClusterPlan, 'bro
   for (const { directory, hasData } of brokers) {
     if (directory === undefined || !hasData) continue;
     try {
-      disk.lock(directory).release();
+      checkFormatAndLock(disk, directory).release();
     } catch (error) {
       // The broker itself explains other errors, such as missing permissions.
       if (!(error instanceof DiskError) || error.code !== 'ELOCKED') continue;

@@ -1,6 +1,6 @@
 /** Protects the data of a secure cluster that was restored from its backup. */
 import { isLoopback } from '#platform';
-import { secureMarkerFile } from '#storage/format/restore-marker.ts';
+import { ownFiles } from '#storage/format/own-files.ts';
 import { OptionError } from '../option-error.ts';
 import type { ClusterOptions } from '../options.ts';
 import type { DataDirectory } from '../snapshot.ts';
@@ -19,7 +19,7 @@ export function refuseOtherMachines({ host, security }: ClusterOptions): void {
 
 /** Refuses or warns if such a restore has written one of the directories, now or earlier. @throws OptionError */
 export function checkRestoredData(directories: readonly DataDirectory[], options: ClusterOptions): void {
-  const isFromSecureCluster = directories.some(({ disk, path }) => disk.stat(`${path}/${secureMarkerFile}`) !== undefined);
+  const isFromSecureCluster = directories.some(({ disk, path }) => disk.stat(`${path}/${ownFiles.restoredSecureCluster}`) !== undefined);
   if (!isFromSecureCluster || options.security?.login === 'certificate') return;
   refuseOtherMachines(options);
   warn(options.logger, `restore: ${problem} on this machine can read it. Set security.login to 'certificate'.`);

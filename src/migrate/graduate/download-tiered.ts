@@ -11,7 +11,7 @@ import {
 import { formatBytes } from '#notation';
 import { type Disk, type DiskLock, UserError } from '#platform';
 import { maxOffset } from '#protocol';
-import { findFullVolume, forgetLogStart, prependSegment } from '#storage';
+import { checkFormatAndLock, findFullVolume, forgetLogStart, prependSegment } from '#storage';
 import type { TieredPartition } from './tiered-topics.ts';
 
 /** An interruption repeats at most this much. */
@@ -26,7 +26,7 @@ export async function withLockedReplicas(disk: Disk, partitions: readonly Tiered
   const locks: DiskLock[] = [];
   try {
     for (const directory of new Set(partitions.flatMap(({ replicas }) => replicas.map(({ dataDirectory }) => dataDirectory))))
-      locks.push(disk.lock(directory));
+      locks.push(checkFormatAndLock(disk, directory));
     await use();
   } finally {
     for (const lock of locks) lock.release();

@@ -3,12 +3,11 @@ import { brokerConfigs, isMissingInKafka, listenerConfigDefinition } from '#meta
 import { parseProperties } from '#notation';
 import { type Disk, readTextIfExists } from '#platform';
 import { formatProperties } from '#security';
+import { ownFiles } from '#storage/format/own-files.ts';
 import { clientEndpoints, securitySettings } from './kafka-properties.ts';
 import { changedSettings, hiddenValue, isSecuritySetting, securityForKafka } from './security-settings.ts';
 import type { StoppedBroker } from './stopped-cluster.ts';
 
-/** The settings of the broker's last start. The values of secrets are not saved. */
-const savedFile = 'broker.properties';
 /** The settings for Apache Kafka that `graduate` writes. */
 export const kafkaFile = 'server.properties';
 
@@ -42,12 +41,12 @@ export async function saveSettings(
     else if (type !== 'password' && !chosenSettings.test(name)) saved[name] = value;
   }
   for (const listener of [{ name: listenerName, hosts }, ...moreListeners]) saved[hostsSetting(listener.name)] = listener.hosts.join();
-  await disk.replace(`${directory}/${savedFile}`, Buffer.from(formatProperties(saved)), 'create-private');
+  await disk.replace(`${directory}/${ownFiles.savedSettings}`, Buffer.from(formatProperties(saved)), 'create-private');
 }
 
 /** Reads the addresses on which a listener accepted connections at the broker's last start. Empty if they are unknown. */
 export function readListenHosts(disk: Disk, directory: string, listener: string): string[] {
-  return readFile(disk, directory, savedFile).settings.get(hostsSetting(listener))?.split(',') ?? [];
+  return readFile(disk, directory, ownFiles.savedSettings).settings.get(hostsSetting(listener))?.split(',') ?? [];
 }
 
 function hostsSetting(listener: string): string {
@@ -60,7 +59,7 @@ function hostsSetting(listener: string): string {
  */
 export function readOwnSecuritySettings(disk: Disk, broker: StoppedBroker): Map<string, string> {
   const { directory, security } = broker;
-  const [saved, forKafka] = [readFile(disk, directory, savedFile), readFile(disk, directory, kafkaFile)];
+  const [saved, forKafka] = [readFile(disk, directory, ownFiles.savedSettings), readFile(disk, directory, kafkaFile)];
   const own = changedSettings(saved.settings, security?.brokerSettings() ?? new Map());
   const endpoints = clientEndpoints(broker);
   const written = new Map([
@@ -84,7 +83,9 @@ function readFile(disk: Disk, directory: string, name: string): { settings: Read
  * settings that users have added to server.properties.
  */
 export function settingsForKafka(disk: Disk, directory: string, metadataVersion: number): Map<string, string> {
-  const files = [savedFile, kafkaFile].map((name) => readFile(disk, directory, name)).sort((a, b) => a.modifiedMs - b.modifiedMs);
+  const files = [ownFiles.savedSettings, kafkaFile]
+    .map((name) => readFile(disk, directory, name))
+    .sort((a, b) => a.modifiedMs - b.modifiedMs);
   const merged = new Map(files.flatMap(({ settings }) => [...settings]));
   return new Map([...merged].filter(([name]) => !chosenSettings.test(name) && !isMissingInKafka('broker', name, metadataVersion)));
 }

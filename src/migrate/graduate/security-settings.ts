@@ -4,6 +4,7 @@
  */
 import { basename } from 'node:path';
 import { type EndpointImage, readConfig } from '#metadata';
+import { ownFiles } from '#storage/format/own-files.ts';
 import { isSecured, protocols, scramMechanisms } from './kafka-properties.ts';
 
 type Settings = ReadonlyMap<string, string>;
@@ -34,7 +35,10 @@ export function changedSettings(settings: Settings, generated: Settings): Map<st
   const isGenerated = (name: string, value: string): boolean => {
     const expected = generated.get(name);
     if (expected === undefined) return false;
-    return value === expected || (name.endsWith('.location') && value.replaceAll('\\', '/').endsWith(`/security/${basename(expected)}`));
+    return (
+      value === expected ||
+      (name.endsWith('.location') && value.replaceAll('\\', '/').endsWith(`/${ownFiles.security}/${basename(expected)}`))
+    );
   };
   return new Map([...settings].filter(([name, value]) => isSecuritySetting(name) && !isGenerated(name, value)));
 }

@@ -1,6 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import { type Clock, type Disk, isIpAddress, readTextIfExists } from '#platform';
 import { KafkaError } from '#protocol';
+import { ownFiles } from '#storage/format/own-files.ts';
 import type { CertificateRequest } from './authority.ts';
 import type { TokenIssuer } from './join-token.ts';
 import { authorityIdOf, createKey, deriveSecret, formatKey, parseCertificates, parseKeys } from './keys.ts';
@@ -35,7 +36,6 @@ const fileNames = {
 
 type FileName = keyof typeof fileNames;
 
-const directoryName = 'security';
 /** While Apache Kafka uses the data directory, the files are here. Kafka does not start if it finds an unknown directory elsewhere. */
 const directoryNameForKafka = '__cluster_metadata-0/security';
 
@@ -91,7 +91,7 @@ export class SecurityFiles {
     this.#disk = options.disk;
     this.#clock = options.clock;
     const moved = `${this.dataDirectory}/${directoryNameForKafka}`;
-    this.#directory = this.#disk.stat(moved) === undefined ? `${this.dataDirectory}/${directoryName}` : moved;
+    this.#directory = this.#disk.stat(moved) === undefined ? `${this.dataDirectory}/${ownFiles.security}` : moved;
   }
 
   /** Whether this data directory belongs to a secure broker. */
@@ -105,7 +105,7 @@ export class SecurityFiles {
 
   /** Moves the files to the directory in which the given program needs them. */
   async moveFor(program: 'kafka-lite-cluster' | 'Apache Kafka'): Promise<void> {
-    const directory = `${this.dataDirectory}/${program === 'Apache Kafka' ? directoryNameForKafka : directoryName}`;
+    const directory = `${this.dataDirectory}/${program === 'Apache Kafka' ? directoryNameForKafka : ownFiles.security}`;
     if (directory === this.#directory || this.#disk.stat(this.#directory) === undefined) return;
     this.#disk.rename(this.#directory, directory);
     this.#directory = directory;

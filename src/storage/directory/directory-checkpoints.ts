@@ -4,9 +4,9 @@ import {
   highWatermarkFile,
   logStartOffsetFile,
   type PartitionOffset,
-  purgedTombstonesFile,
   recoveryPointFile,
 } from '../format/checkpoint-files.ts';
+import { ownFiles } from '../format/own-files.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import { OffsetCheckpoint } from './offset-checkpoint.ts';
 
@@ -112,7 +112,7 @@ export class DirectoryCheckpoints {
     this.logStartOffsets = saved(logStartOffsetFile, (log) => undefinedIfZero(log.segments.logStartOffsetToSave), { isStamped: true });
     this.highWatermarks = saved(highWatermarkFile, (log) => (log.segments.hasFiles ? log.highWatermark : undefined));
     this.cleanedOffsets = saved(cleanedOffsetFile, (log) => log.compaction.cleanedOffset);
-    this.purgedTombstones = saved(purgedTombstonesFile, (log) => undefinedIfZero(log.purgedTombstones.endOffset), { isStamped: true });
+    this.purgedTombstones = saved(ownFiles.purgedTombstones, (log) => undefinedIfZero(log.purgedTombstones.endOffset), { isStamped: true });
   }
 
   /** Writes all checkpoint files except the one for removed tombstones, which is written whenever compaction removes tombstones. */

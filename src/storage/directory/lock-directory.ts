@@ -1,11 +1,12 @@
 import { type Disk, DiskError, type DiskLock } from '#platform';
 import { LogDirectoryError } from '../format/errors.ts';
 import { readMetaProperties } from '../format/meta-properties.ts';
+import { checkFormatAndLock } from '../recovery/check-format.ts';
 
-/** Locks a data directory for this process. @throws LogDirectoryError if another process has locked it */
+/** Locks a data directory for this process. @throws UnknownFormatError; LogDirectoryError if another process has locked it */
 export function lockDataDirectory(disk: Disk, path: string): DiskLock {
   try {
-    return disk.lock(path);
+    return checkFormatAndLock(disk, path);
   } catch (error) {
     if (!(error instanceof DiskError) || error.code !== 'ELOCKED') throw error;
     throw new LogDirectoryError(

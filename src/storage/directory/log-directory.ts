@@ -24,6 +24,7 @@ import { hasDiskFailureMarker, markDiskFailure, removeDiskFailureMarker } from '
 import { DiskMonitor } from '../disk/disk-monitor.ts';
 import { Flusher } from '../durability/flusher.ts';
 import { writeCleanShutdownMarker } from '../format/clean-shutdown.ts';
+import { writeFormatNumber } from '../format/data-format.ts';
 import { CorruptLogError, fsync, LaterEpochError, NoSpaceError, PartitionNameError } from '../format/errors.ts';
 import {
   deletedPartitionDirectoryName,
@@ -241,7 +242,7 @@ export class LogDirectory {
   /**
    * Opens a data directory, or creates it. Locks it, deletes the clean shutdown marker, and loads all partitions. A corrupt partition does
    * not prevent other partitions from loading; see {@link failedPartitions}.
-   * @throws LogDirectoryError if another process has locked the directory
+   * @throws UnknownFormatError; LogDirectoryError if another process has locked the directory
    */
   static async open(options: LogDirectoryOptions): Promise<LogDirectory> {
     await makeDirectoryDurably(options.platform.disk, options.path);
@@ -638,6 +639,7 @@ export class LogDirectory {
   async #load(): Promise<void> {
     const { disk, clock } = this.#host;
     const started = clock.monotonic();
+    await writeFormatNumber(disk, this.path);
     await undoInterruptedSalvages(disk, this.path);
     const names = disk.list(this.path);
     const { path, setAside } = this;

@@ -12,6 +12,7 @@ import { type Clock, type Disk, DiskError } from '#platform';
 import { batchesIn, buildEmptyBatch, KafkaError, maxOffset, minOffset, type RecordBatch } from '#protocol';
 import { CorruptLogError } from '../format/errors.ts';
 import { derivedSuffixes, parseStrayDirectoryName, partitionDirectoryName, segmentFileName } from '../format/file-names.ts';
+import { ownFiles } from '../format/own-files.ts';
 import { keepEntriesOf, readKeptEntries } from '../journal/kept-entries.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import { IntactBatches } from '../recovery/intact-batches.ts';
@@ -20,7 +21,6 @@ import type { OpenTransaction } from '../segment/damaged-ranges.ts';
 import type { DirectoryCheckpoints } from './directory-checkpoints.ts';
 import type { FailedPartition } from './partition-loader.ts';
 
-const markerFile = 'salvage-in-progress';
 const markerOffsets = ['logStartOffset', 'highWatermark', 'endOffset', 'purgedTombstonesBefore'] as const;
 const appendBytes = 1024 * 1024;
 /** An empty batch can cover at most 2^31 offsets. */
@@ -254,20 +254,20 @@ export async function markSalvage(log: CorruptLog): Promise<void> {
   await keepEntriesOf([log], { disk, directory, entries: readKeptEntries(disk, log.dataDirectory), isRestored: () => false });
   const offsets = Object.fromEntries(markerOffsets.map((name) => [name, String(log[name])]));
   await disk.replace(
-    `${directory}/${markerFile}`,
+    `${directory}/${ownFiles.salvageMarker}`,
     Buffer.from(JSON.stringify({ topic, topicId, partition, isEndExact, hasGaps, ...offsets })),
   );
 }
 
 function hasMarker(disk: Disk, directory: string): boolean {
-  return disk.stat(`${directory}/${markerFile}`) !== undefined;
+  return disk.stat(`${directory}/${ownFiles.salvageMarker}`) !== undefined;
 }
 
 /** The state of a corrupt log before a salvage that was not completed; undefined if there was none, or if the marker is unreadable. */
 export function readMarker(disk: Disk, directory: string): (CorruptLogState & Omit<SalvagedReplica, 'leaderEpoch'>) | undefined {
   try {
     if (!hasMarker(disk, directory)) return undefined;
-    const text = disk.readFile(`${directory}/${markerFile}`).toString();
+    const text = disk.readFile(`${directory}/${ownFiles.salvageMarker}`).toString();
     return JSON.parse(text, (name, value) => (markerOffsets.some((offset) => offset === name) ? BigInt(value) : value));
   } catch (error) {
     if (error instanceof SyntaxError || error instanceof DiskError) return undefined;
@@ -286,7 +286,7 @@ export function findUnsalvagedPartition(disk: Disk, directory: string): FailedPa
 
 /** Ends a salvage, so that the next start does not undo it. Durable when the promise resolves. */
 export async function unmarkSalvage(disk: Disk, directory: string): Promise<void> {
-  disk.remove(`${directory}/${markerFile}`);
+  disk.remove(`${directory}/${ownFiles.salvageMarker}`);
   await disk.syncDirectory(directory);
 }
 

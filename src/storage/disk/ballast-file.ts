@@ -1,6 +1,6 @@
 import type { Disk, Random } from '#platform';
+import { ownFiles } from '../format/own-files.ts';
 
-const ballastFileName = 'ballast';
 const maxBallastBytes = 1024 * 1024;
 /** Maximum size of the ballast file, as a share of the disk volume. */
 const maxShareOfVolume = 1 / 64;
@@ -19,7 +19,7 @@ export class BallastFile {
   constructor(disk: Disk, random: Random, directory: string) {
     this.#disk = disk;
     this.#random = random;
-    this.#path = `${directory}/${ballastFileName}`;
+    this.#path = `${directory}/${ownFiles.ballast}`;
     this.#bytes = disk.stat(this.#path)?.size;
   }
 

@@ -1,6 +1,5 @@
 import type { Disk } from '#platform';
-
-const markerFileName = '.disk-failure';
+import { ownFiles } from '../format/own-files.ts';
 
 /**
  * Marks a data directory that went offline after a disk error, so that the next start replaces the files that may not be on disk; see
@@ -8,7 +7,7 @@ const markerFileName = '.disk-failure';
  */
 export function markDiskFailure(disk: Disk, directory: string): void {
   try {
-    disk.open(`${directory}/${markerFileName}`, 'create').close();
+    disk.open(`${directory}/${ownFiles.diskFailure}`, 'create').close();
   } catch {
     // The disk may accept no more files. Recovery then writes the records to the same files again, instead of replacing the files.
   }
@@ -16,10 +15,10 @@ export function markDiskFailure(disk: Disk, directory: string): void {
 
 /** Whether the last run ended after a disk error. */
 export function hasDiskFailureMarker(disk: Disk, directory: string): boolean {
-  return disk.stat(`${directory}/${markerFileName}`) !== undefined;
+  return disk.stat(`${directory}/${ownFiles.diskFailure}`) !== undefined;
 }
 
 /** Call this when the recovered logs are on disk. */
 export function removeDiskFailureMarker(disk: Disk, directory: string): void {
-  disk.remove(`${directory}/${markerFileName}`);
+  disk.remove(`${directory}/${ownFiles.diskFailure}`);
 }

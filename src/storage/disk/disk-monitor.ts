@@ -1,6 +1,7 @@
 import type { Clock, Disk, Logger, Random } from '#platform';
 import { KafkaError } from '#protocol';
 import { NoSpaceError } from '../format/errors.ts';
+import { ownFiles } from '../format/own-files.ts';
 import { BallastFile } from './ballast-file.ts';
 import { FreeSpace } from './free-space.ts';
 import { PendingSyncs, type SyncKind } from './pending-syncs.ts';
@@ -9,7 +10,6 @@ import { PendingSyncs, type SyncKind } from './pending-syncs.ts';
 const slowSyncMs = 1000;
 /** A disk counts as hung when an fsync takes longer than this. */
 const hungSyncMs = 2500;
-const probeFileName = 'disk-probe';
 const probeAfterIdleMs = 500;
 
 /**
@@ -131,7 +131,7 @@ export class DiskMonitor {
     if (this.rejectsRecords || this.#syncs.sampler.idleMs < probeAfterIdleMs) return;
     const { disk, path, logger } = this.#options;
     this.trackSync(async () => {
-      const file = disk.open(`${path}/${probeFileName}`, 'append-or-create');
+      const file = disk.open(`${path}/${ownFiles.diskProbe}`, 'append-or-create');
       try {
         file.write([Uint8Array.of(1)], 0);
         await file.sync();

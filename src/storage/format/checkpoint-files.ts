@@ -30,8 +30,6 @@ export const logStartOffsetFile = 'log-start-offset-checkpoint';
  * log itself.
  */
 export const cleanedOffsetFile = 'cleaner-offset-checkpoint';
-/** For each partition, the offset below which compaction may have removed tombstones. Kafka does not have this file. */
-export const purgedTombstonesFile = 'forgotten-deletions-checkpoint';
 /** High watermark of each partition. */
 export const highWatermarkFile = 'replication-offset-checkpoint';
 

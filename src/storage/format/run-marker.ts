@@ -1,6 +1,6 @@
 import { type Disk, DiskError, readTextIfExists } from '#platform';
+import { ownFiles } from './own-files.ts';
 
-const fileName = '.broker-epoch';
 /** The file always has this size, so that it can be overwritten on a full disk. */
 const fileBytes = 256;
 const maxIncarnations = 10;
@@ -25,7 +25,7 @@ export interface RunMarker {
  * @returns undefined if there is no such file
  */
 export function readRunMarker(disk: Disk, directory: string): RunMarker | undefined {
-  const text = readTextIfExists(disk, `${directory}/${fileName}`);
+  const text = readTextIfExists(disk, `${directory}/${ownFiles.runMarker}`);
   if (text === undefined) return undefined;
   const [epoch = '', ...ids] = text.trim().split(' ');
   return {
@@ -39,7 +39,7 @@ export function readRunMarker(disk: Disk, directory: string): RunMarker | undefi
 export async function writeRunMarker(disk: Disk, directory: string, marker: RunMarker): Promise<void> {
   const { brokerEpoch, laterIncarnationIds, isRecovering } = marker;
   const text = [brokerEpoch, ...laterIncarnationIds.slice(-maxIncarnations), ...(isRecovering ? [recoveringWord] : [])].join(' ');
-  const path = `${directory}/${fileName}`;
+  const path = `${directory}/${ownFiles.runMarker}`;
   const isNew = disk.stat(path) === undefined;
   try {
     const file = disk.open(path, isNew ? 'create' : 'write');
@@ -57,5 +57,5 @@ export async function writeRunMarker(disk: Disk, directory: string, marker: RunM
 
 /** Deletes the file of {@link readRunMarker}, without an fsync. */
 export function removeRunMarker(disk: Disk, directory: string): void {
-  disk.remove(`${directory}/${fileName}`);
+  disk.remove(`${directory}/${ownFiles.runMarker}`);
 }

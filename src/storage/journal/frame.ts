@@ -8,6 +8,8 @@ import { batchSizeAt } from '../format/batch-scan.ts';
 export const blockBytes = 4096;
 
 const magic = 0x6a726e32; // 'jrn2'
+/** The digit at the end of the magic. */
+export const journalFormat = Number(String.fromCharCode(magic & 0xff));
 const magicAt = 0;
 const crcAt = 4;
 const lengthAt = 8;
@@ -115,6 +117,19 @@ export function readFrameHeader(bytes: Buffer): { length: number; sequence: numb
   const length = bytes.readUInt32BE(lengthAt);
   const sequence = Number(bytes.readBigUInt64BE(sequenceAt));
   return length < frameHeaderBytes ? undefined : { length, sequence };
+}
+
+/**
+ * Returns the format of a journal file that another version has written; undefined if the file is ours, or starts with no magic.
+ * @param read returns bytes of the file
+ */
+export function otherFormatOf(read: (position: number, length: number) => Buffer): number | undefined {
+  const header = read(0, frameHeaderBytes);
+  const digit = /^jrn(\d)/.exec(header.toString('latin1', magicAt))?.[1];
+  if (digit === undefined || Number(digit) === journalFormat || header.length < frameHeaderBytes) return undefined;
+  // One flipped bit changes the digit, too. The next frame is then ours, and recovery reports the corruption.
+  const next = readFrameHeader(read(roundUpToBlocks(header.readUInt32BE(lengthAt)), frameHeaderBytes));
+  return next?.sequence === Number(header.readBigUInt64BE(sequenceAt)) + 1 ? undefined : Number(digit);
 }
 
 /** Whether a frame was written completely. @param frame at least all bytes of the frame */

@@ -1,9 +1,10 @@
 import { awaitLater, backoffMs, backoffs, type Clock, type Disk, type DurationHistogram, type Timer } from '#platform';
 import type { KafkaError } from '#protocol';
 import type { NoSpaceError } from '../format/errors.ts';
+import { ownFiles } from '../format/own-files.ts';
 import { entriesOf, FrameBuilder } from './frame.ts';
 import { type JournaledLog, JournalFile, minGrowthBytes } from './journal-file.ts';
-import { journalFileNames, removeJournal } from './read-journal.ts';
+import { removeJournal } from './read-journal.ts';
 
 /** Number of logs that are fsynced at the same time before a journal file is overwritten. More would delay the fsyncs of the journal. */
 const parallelSyncs = 2;
@@ -93,7 +94,7 @@ export class Journal {
 
   constructor(options: JournalOptions) {
     this.#options = options;
-    const [first, second] = journalFileNames.map((name) => new JournalFile(options.disk, options.directory, name));
+    const [first, second] = ownFiles.journal.map((name) => new JournalFile(options.disk, options.directory, name));
     this.#active = first!;
     this.#other = second!;
   }

@@ -1,9 +1,9 @@
 import { type Disk, DiskError, ifExists } from '#platform';
 import { LogDirectoryError } from '../format/errors.ts';
+import { ownFiles } from '../format/own-files.ts';
 import { entriesOf, FrameBuilder, type JournalEntry } from './frame.ts';
 import { readFrames } from './read-journal.ts';
 
-const fileName = 'journal.kept';
 const firstSequence = 1;
 const frameBytes = 1024 * 1024;
 
@@ -27,12 +27,12 @@ export interface KeepOptions {
 
 /** Whether an earlier start has kept entries of failed logs. */
 export function hasKeptEntries(disk: Disk, directory: string): boolean {
-  return disk.stat(`${directory}/${fileName}`) !== undefined;
+  return disk.stat(`${directory}/${ownFiles.keptJournal}`) !== undefined;
 }
 
 /** Reads the entries that {@link keepEntriesOf} has written. */
 export async function* readKeptEntries(disk: Disk, directory: string): AsyncGenerator<JournalEntry> {
-  const file = ifExists(() => disk.open(`${directory}/${fileName}`, 'read'));
+  const file = ifExists(() => disk.open(`${directory}/${ownFiles.keptJournal}`, 'read'));
   if (!file) return;
   try {
     for await (const frame of readFrames(file, firstSequence)) yield* entriesOf(frame);
@@ -57,7 +57,7 @@ export async function keepEntriesOf(failed: readonly FailedLog[], options: KeepO
     await replaceKeptEntries(disk, directory, failed.length === 0 ? [] : entries, isNeeded);
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    const message = `Some partitions cannot be read, and saving their acknowledged records from the journal to ${fileName} failed: ${error.message}. Fix this disk error, then start the broker again.`;
+    const message = `Some partitions cannot be read, and saving their acknowledged records from the journal to ${ownFiles.keptJournal} failed: ${error.message}. Fix this disk error, then start the broker again.`;
     throw new LogDirectoryError(directory, message, { cause: error });
   }
 }
@@ -80,7 +80,7 @@ async function replaceKeptEntries(
   entries: AsyncIterable<JournalEntry> | readonly JournalEntry[],
   isNeeded: (entry: JournalEntry) => boolean,
 ): Promise<void> {
-  const path = `${directory}/${fileName}`;
+  const path = `${directory}/${ownFiles.keptJournal}`;
   const temporary = `${path}.tmp`;
   const file = disk.open(temporary, 'create');
   const frame = new FrameBuilder();

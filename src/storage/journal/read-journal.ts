@@ -1,7 +1,15 @@
 import { type Disk, type DiskFile, freeMemory, ifExists } from '#platform';
-import { entriesOf, frameHeaderBytes, isIntactFrame, type JournalEntry, readFrameHeader, roundUpToBlocks } from './frame.ts';
-
-export const journalFileNames = ['journal.0', 'journal.1'] as const;
+import { ownFiles } from '../format/own-files.ts';
+import {
+  entriesOf,
+  frameHeaderBytes,
+  isIntactFrame,
+  type JournalEntry,
+  journalFormat,
+  otherFormatOf,
+  readFrameHeader,
+  roundUpToBlocks,
+} from './frame.ts';
 
 const readBytes = 1024 * 1024;
 
@@ -55,10 +63,26 @@ export async function shrinkJournal(disk: Disk, directory: string): Promise<stri
   return files.map(({ path }) => path);
 }
 
+/** Finds a journal file that another version has written. To all other functions here, it looks empty. */
+export function findOtherJournalFormat(disk: Disk, directory: string): { path: string; found: number; own: number } | undefined {
+  for (const name of [...ownFiles.journal, ownFiles.keptJournal]) {
+    const path = `${directory}/${name}`;
+    const file = disk.stat(path)?.kind === 'file' ? ifExists(() => disk.open(path, 'read')) : undefined;
+    if (file === undefined) continue;
+    try {
+      const found = otherFormatOf((position, length) => file.readNow(position, length));
+      if (found !== undefined) return { path, found, own: journalFormat };
+    } finally {
+      file.close();
+    }
+  }
+  return undefined;
+}
+
 /** Opens the files of the journal, the older one first. */
 export function openJournalFiles(disk: Disk, directory: string): OpenJournalFile[] {
   const files: OpenJournalFile[] = [];
-  for (const name of journalFileNames) {
+  for (const name of ownFiles.journal) {
     const path = `${directory}/${name}`;
     const file = ifExists(() => disk.open(path, 'read'));
     if (file) files.push({ path, file, firstSequence: readFrameHeader(file.readNow(0, frameHeaderBytes))?.sequence ?? 0 });

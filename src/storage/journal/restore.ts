@@ -1,10 +1,11 @@
 import { type Clock, type Disk, DiskError, type Logger } from '#platform';
 import { batchesIn } from '#protocol';
 import { LogDirectoryError, NoSpaceError } from '../format/errors.ts';
+import { ownFiles } from '../format/own-files.ts';
 import type { JournalEntry } from './frame.ts';
 import { JoinedAppends } from './joined-appends.ts';
 import { type FailedLog, hasKeptEntries, type JournaledPartition, keepEntriesOf, readKeptEntries } from './kept-entries.ts';
-import { journalFileNames, readJournal, removeJournal, shrinkJournal } from './read-journal.ts';
+import { readJournal, removeJournal, shrinkJournal } from './read-journal.ts';
 
 /** A log that was recovered from its own files, and may lack records that only the journal contains. */
 export interface RestorableLog {
@@ -46,7 +47,7 @@ const extraBytes = 1024 * 1024;
  */
 export async function restoreFromJournal(options: RestoreOptions): Promise<void> {
   const { disk, clock, directory, failed } = options;
-  if (!hasKeptEntries(disk, directory) && !journalFileNames.some((name) => disk.stat(`${directory}/${name}`))) return;
+  if (!hasKeptEntries(disk, directory) && !ownFiles.journal.some((name) => disk.stat(`${directory}/${name}`))) return;
   const recovered = new Set(options.logs.map(keyOf));
   let neededBytes: number | undefined;
   for (let isLastAttempt = false; ; isLastAttempt = true) {

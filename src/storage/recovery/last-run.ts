@@ -2,12 +2,9 @@ import { type Disk, DiskError, readTextIfExists } from '#platform';
 import { type PartitionOffset, recoveryPointFile } from '../format/checkpoint-files.ts';
 import { readCleanShutdownMarker, removeCleanShutdownMarker } from '../format/clean-shutdown.ts';
 import { parsePartitionDirectoryName, partitionDirectoryName } from '../format/file-names.ts';
+import { ownFiles } from '../format/own-files.ts';
 import { outdatedBrokerEpoch, type RunMarker, readRunMarker, writeRunMarker } from '../format/run-marker.ts';
-import { journalFileNames } from '../journal/read-journal.ts';
 import type { Finding } from './findings.ts';
-
-/** Lists the directory names of the partitions that may have lost records, one per line, until the controller knows of them. */
-const lostPartitionsFile = '.lost-partitions';
 
 /**
  * How the last run has ended.
@@ -41,12 +38,12 @@ export class LastRun {
     const { disk, path, recoveryPoints, isStrict, isCopy } = options;
     this.#options = options;
     const names = disk.list(path);
-    this.#lost = new Set(readTextIfExists(disk, `${path}/${lostPartitionsFile}`)?.split('\n'));
+    this.#lost = new Set(readTextIfExists(disk, `${path}/${ownFiles.lostPartitions}`)?.split('\n'));
     const partitions = names.flatMap((name) => parsePartitionDirectoryName(name) ?? []);
     const shutdown = readCleanShutdownMarker(disk, path);
     const running = readRunMarker(disk, path);
     // A clean shutdown deletes these files before it writes its marker.
-    const hasCrashed = running !== undefined || journalFileNames.some((name) => names.includes(name));
+    const hasCrashed = running !== undefined || ownFiles.journal.some((name) => names.includes(name));
     // This program saves the recovery point of the metadata log with each flush.
     // If the checkpoint has no entry for the metadata log, it was emptied or Kafka wrote it.
     const isForeign = partitions.some(({ topic }) => isStrict(topic) && recoveryPoints?.every((entry) => entry.topic !== topic));
@@ -104,7 +101,7 @@ export class LastRun {
     if (names.every((name) => this.#lost.has(name))) return;
     for (const name of names) this.#lost.add(name);
     try {
-      await disk.replace(`${path}/${lostPartitionsFile}`, Buffer.from([...this.#lost].join('\n')));
+      await disk.replace(`${path}/${ownFiles.lostPartitions}`, Buffer.from([...this.#lost].join('\n')));
     } catch (error) {
       if (!(error instanceof DiskError && error.isDiskFull)) throw error;
       await this.markOutdated();
@@ -113,7 +110,7 @@ export class LastRun {
 
   /** Call this when the controller has accepted a registration with {@link lostPartitions}. */
   forgetLostPartitions(): void {
-    if (this.#lost.size > 0) this.#options.disk.remove(`${this.#options.path}/${lostPartitionsFile}`);
+    if (this.#lost.size > 0) this.#options.disk.remove(`${this.#options.path}/${ownFiles.lostPartitions}`);
     this.#lost.clear();
   }
 

@@ -1,15 +1,13 @@
 import { type Clock, type Disk, DiskError, type Logger, type Random } from '#platform';
 import { fsync } from '../format/errors.ts';
 import { parseStrayDirectoryName, strayPartitionDirectoryName } from '../format/file-names.ts';
+import { ownFiles } from '../format/own-files.ts';
 
 /** Default of log.set.aside.bytes. */
 export const defaultSetAsideBytes = 1024 * 1024 * 1024;
 /** The owner of journal bytes. Apache Kafka accepts only directories that are named after a partition. */
 export const journalOwner = { topic: '__journal', partition: 0 };
 
-const reasonFile = 'reason.txt';
-/** Marks a directory that may have the last copy of acknowledged records. It contains their topic id. */
-const keepFile = 'keep';
 const copiedAtOnce = 1024 * 1024;
 /** The id of a directory starts with the time in milliseconds, as this many hexadecimal digits. */
 const timeDigits = 12;
@@ -117,7 +115,7 @@ export class SetAside {
 
   /** Exempts a directory from the size limit. Call this before {@link added}. */
   keep(path: string, topicId: string): void {
-    writeNote(this.#options.disk, `${path}/${keepFile}`, topicId);
+    writeNote(this.#options.disk, `${path}/${ownFiles.setAsideKeep}`, topicId);
   }
 
   /** Returns an unused name for a directory. To set a whole partition aside, durably rename its directory, then call {@link added}. */
@@ -132,7 +130,7 @@ export class SetAside {
   added(path: string, reason: string): SetAsideItem {
     const { disk, logger } = this.#options;
     const item = { ...readItem(disk, path)!, reason };
-    writeNote(disk, `${path}/${reasonFile}`, reason);
+    writeNote(disk, `${path}/${ownFiles.setAsideReason}`, reason);
     this.#items.push(item);
     this.addedBytes += item.bytes;
     logger.warn({ partition: item.partition, directory: path, bytes: item.bytes }, `set aside bytes that cannot be used: ${reason}`);
@@ -180,8 +178,8 @@ function readItem(disk: Disk, path: string): SetAsideItem | undefined {
   const item: { -readonly [K in keyof SetAsideItem]: SetAsideItem[K] } = { path, partition: name.partition, timeMs, bytes: 0, reason: '' };
   try {
     for (const file of disk.list(path)) {
-      if (file === reasonFile) item.reason = disk.readFile(`${path}/${file}`).toString('utf8').trim();
-      else if (file === keepFile) item.keptFor = disk.readFile(`${path}/${file}`).toString('utf8').trim();
+      if (file === ownFiles.setAsideReason) item.reason = disk.readFile(`${path}/${file}`).toString('utf8').trim();
+      else if (file === ownFiles.setAsideKeep) item.keptFor = disk.readFile(`${path}/${file}`).toString('utf8').trim();
       else item.bytes += disk.stat(`${path}/${file}`)?.size ?? 0;
     }
   } catch (error) {

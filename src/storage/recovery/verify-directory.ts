@@ -4,6 +4,7 @@ import { isMetadataTopic, parsePartitionDirectoryName, partitionDirectoryName } 
 import { defaultLogConfig } from '../format/log-config.ts';
 import { readPartitionMetadata } from '../format/partition-metadata.ts';
 import { IndexCache } from '../segment/index-file.ts';
+import { checkDataFormat } from './check-format.ts';
 import type { Finding } from './findings.ts';
 import { inspectInterruptedChanges, inspectMissingTopicId, type PartitionFiles, unreadableLog } from './inspect-files.ts';
 import { inspectJournal } from './inspect-journal.ts';
@@ -34,10 +35,11 @@ export interface Verification {
 
 /**
  * Runs the inspections of recovery on every batch of a data directory, without changing any file.
- * @throws DiskError if the directory, its checkpoints or its journal cannot be read
+ * @throws UnknownFormatError; DiskError if the directory, its checkpoints or its journal cannot be read
  */
 export async function verifyDirectory({ disk: realDisk, clock, path, isCopy = false, showProgress }: VerifyOptions): Promise<Verification> {
   const disk = readOnly(realDisk);
+  checkDataFormat(disk, path);
   const [recoveryPoints, logStarts, cleanedOffsets] = [recoveryPointFile, logStartOffsetFile, cleanedOffsetFile].map((file) => {
     const entries = readOffsetCheckpoint(disk, `${path}/${file}`);
     return entries && new Map(entries.map((entry) => [partitionDirectoryName(entry.topic, entry.partition), entry]));

@@ -1,0 +1,42 @@
+import { type Disk, DiskError, InvalidInputError, readTextIfExists } from '#platform';
+import { ownFiles } from './own-files.ts';
+
+/**
+ * The format of the data directories that this version writes, and the highest one that it reads. docs/internals/storage.md says when and
+ * how to raise it.
+ */
+const dataFormat = 1;
+
+/** This version cannot read a data directory, and has not changed it. A retry does not help. */
+export class UnknownFormatError extends InvalidInputError {
+  override readonly name = 'UnknownFormatError';
+}
+
+/** A directory without the file has format 1, as those of Apache Kafka do. @throws UnknownFormatError, DiskError */
+export function checkFormatNumber(disk: Disk, directory: string): void {
+  const path = `${directory}/${ownFiles.format}`;
+  const text = readTextIfExists(disk, path)?.trim() ?? '1';
+  if (!/^[1-9]\d*$/.test(text))
+    throw new UnknownFormatError(
+      `${path} contains no format number, so the format of the data is unknown. Nothing was changed. Copy this file from a broker of the same version. If no newer version has used this directory, delete the file.`,
+    );
+  if (Number(text) > dataFormat)
+    throw new UnknownFormatError(
+      `${directory} has data format ${text}, but this version reads only format ${dataFormat}. Nothing was changed. Start the newer version that wrote it. To go back, see docs/operating/upgrade.md.`,
+    );
+}
+
+/**
+ * Writes the format number, unless the directory has one. The write is atomic, so a power failure leaves the number or no file.
+ * The caller must hold the lock.
+ */
+export async function writeFormatNumber(disk: Disk, directory: string): Promise<void> {
+  const path = `${directory}/${ownFiles.format}`;
+  if (disk.stat(path) !== undefined) return;
+  try {
+    await disk.replace(path, Buffer.from(`${dataFormat}\n`));
+  } catch (error) {
+    // Start on a full disk, to delete old records. This is safe only for format 1, which a missing file means too.
+    if (!(error instanceof DiskError && error.isDiskFull)) throw error;
+  }
+}
