@@ -19,8 +19,8 @@ export const timeoutMs = 90_000;
 const adminSettings = 'kafka-lite-data/1/security/client.properties';
 
 export interface SecureClusterOptions {
-  /** The script that Node runs as a broker. Default: {@link mainFile}. */
-  readonly program?: string;
+  /** The script that Node runs as a broker, or a function that returns it for a broker id. Commands use that of broker 1. Default: {@link mainFile}. */
+  readonly program?: string | ((id: number) => string);
   /** Additional arguments of each broker. */
   readonly args: readonly string[];
 }
@@ -63,9 +63,8 @@ export class SecureCluster {
 
   async start(id: number, { joinToken }: { joinToken?: string } = {}): Promise<Program> {
     const flags = [`--id=${id}`, `--port=${this.address(id).port}`, ...(id === 1 ? ['--secure'] : [])];
-    const { program = mainFile, args } = this.#options;
     const options = { cwd: this.directory, env: { KAFKA_LITE_JOIN: joinToken } };
-    const broker = new Program(process.execPath, [program, 'broker', ...flags, ...args], options);
+    const broker = new Program(process.execPath, [this.#programOf(id), 'broker', ...flags, ...this.#options.args], options);
     this.brokers.set(id, broker);
     await broker.until(`Broker ${id} running`, { timeoutMs });
     return broker;
@@ -91,7 +90,7 @@ export class SecureCluster {
   /** Runs a command of kafka-lite-cluster as the admin. @returns its standard output */
   async command(...args: string[]): Promise<string> {
     const options = { cwd: this.directory, env: { KAFKA_LITE_COMMAND_CONFIG: adminSettings }, timeoutMs };
-    return (await runSuccessfully(process.execPath, [this.#options.program ?? mainFile, ...args], options)).trim();
+    return (await runSuccessfully(process.execPath, [this.#programOf(1), ...args], options)).trim();
   }
 
   /** Creates clients of the admin that trust the current CA. */
@@ -120,5 +119,10 @@ export class SecureCluster {
     const body = await text(response);
     if (response.statusCode! >= 300) throw new Error(`broker ${args[0]} responded with ${response.statusCode} ${body}`);
     return body;
+  }
+
+  #programOf(id: number): string {
+    const { program = mainFile } = this.#options;
+    return typeof program === 'string' ? program : program(id);
   }
 }

@@ -8,6 +8,7 @@ import { runUpgrade, type Version } from './rolling-upgrade.ts';
 const usage = `usage: npm run campaign upgrade -- [--from COMMIT,...] [--load-ms 2000] [--seed N] [--most MS]
 Starts a cluster of the last release, packed from its tag, upgrades one broker at a time to this checkout under load, and goes back the same way.
 Without a release tag, restarts a cluster of this checkout broker by broker.
+The cluster is secure, and has schemas and an encrypted bucket. In each round, one broker gets kill -9.
 Producers, transactions, a consumer group and a share group run during the upgrades. No record may be lost, written twice or left out.
   --from COMMIT,...  earlier versions, upgraded in this order (the last tag v*)
   --load-ms N        load before and after each restart
@@ -35,7 +36,7 @@ const currentVersion = { name: 'this checkout', program: join(root, 'src', 'main
 const pauses = await upgrade(await chooseVersions());
 
 const [p50, p99, longest] = [50, 99, 100].map((percent) => Math.round(percentile(pauses, percent)));
-console.log(`longest wait of each producer during a restart: p50 ${p50} ms, p99 ${p99} ms, maximum ${longest} ms`);
+console.log(`longest wait of each producer during a clean restart: p50 ${p50} ms, p99 ${p99} ms, maximum ${longest} ms`);
 if (p99! > mostMs) console.error(`FAILED: the p99 is above ${mostMs} ms`);
 process.exit(p99! > mostMs ? 1 : 0);
 
@@ -63,13 +64,12 @@ async function chooseVersions(): Promise<[Version, ...Version[]]> {
 async function upgrade(versions: [Version, ...Version[]]): Promise<readonly number[]> {
   console.log(`seed ${seed}: ${versions.map(({ name }) => name).join(' -> ')}`);
   const report = await runUpgrade({ versions, seed, loadMs, progress: (line) => console.log(line) });
-  const { acknowledged, problems, cluster } = report;
-  await cluster.stop({ keep: problems.length > 0 });
+  const { acknowledged, problems, directory } = report;
   for (const problem of problems.slice(0, 100)) console.error(problem);
   if (problems.length > 0) {
     // Repeat the first problem at the end, because it often causes the others.
     console.error(`FAILED with ${problems.length} problems. The first one: ${problems[0]!.split('\n')[0]}`);
-    console.error(`The data and the logs of the brokers are in ${cluster.directory}`);
+    console.error(`The data and the logs of the brokers are in ${directory}`);
     process.exit(1);
   }
   console.log(`${acknowledged} records acknowledged; none is lost, duplicated or left out, and every version read all of them`);
