@@ -142,6 +142,7 @@ const scriptsNotRun: Readonly<Record<string, string>> = {
   'release:check': 'test/release.test.ts runs its program',
   'test:portable': 'it repeats unit tests of npm test, and the scenarios of the campaign windows',
   format: 'it does the same as lint, and changes files',
+  samples: 'it replaces committed files, which test/compatibility/samples reads',
   wheel: 'test/packaging/python/environment.ts calls it',
 };
 

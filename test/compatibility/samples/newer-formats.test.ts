@@ -1,0 +1,103 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { expect, test } from 'vitest';
+import { runInProcess } from '#cli/testing-in-process.ts';
+import { startCluster } from '#embed';
+import { programVersion } from '#platform';
+import { crc32c } from '#protocol';
+import { ownFiles } from '#storage';
+import { bucketKey, readFiles } from './samples.ts';
+import { unpack } from './testing.ts';
+
+const refusal = /has data format 999, but this version reads only format \d+\. Nothing was changed/;
+
+function raiseFormat(directory: string): void {
+  writeFileSync(join(directory, ownFiles.format), '999\n');
+}
+
+/** Unpacks the bucket as a newer version would have written it. */
+async function unpackNewerBucket() {
+  const directory = await unpack(programVersion(), 'bucket');
+  const key = join(dirname(directory), 'key');
+  writeFileSync(key, bucketKey);
+  const entries = [...readFiles(directory)].filter(([name]) => name.startsWith('entries/'));
+  const [name, block] = entries.sort(([a], [b]) => a.localeCompare(b))[0] as [string, Buffer];
+  block[3] = 99;
+  block.writeInt32BE(
+    crc32c(block.subarray(8, -4)) ^ crc32c(Buffer.concat([block.subarray(0, 8), Buffer.from(`${name}@0`)])),
+    block.length - 4,
+  );
+  writeFileSync(join(directory, name), block);
+  return { directory, flags: [`--bucket=${pathToFileURL(directory)}`, `--bucket-key-file=${key}`] };
+}
+
+test.each([
+  { command: 'broker --id=1 --port=0 --secure --data=BROKER', code: 2 },
+  { command: 'up --count=2 --secure --data=CLUSTER', code: 2 },
+  { command: 'graduate CLUSTER', code: 2 },
+  { command: 'adopt CLUSTER', code: 2 },
+  { command: 'quorum recover --data=BROKER', code: 2 },
+  { command: 'join-token --data=BROKER', code: 2 },
+  { command: 'doctor --data=BROKER', code: 1 },
+])('`$command` refuses a newer data directory, and changes nothing', async ({ command, code }) => {
+  const directory = await unpack(programVersion(), 'killed');
+  raiseFormat(directory);
+  const before = readFiles(dirname(directory));
+
+  const result = await runInProcess(
+    command.split(' ').map((word) => word.replace('BROKER', directory).replace('CLUSTER', dirname(directory))),
+  );
+
+  expect((result.errors + result.output).replaceAll(/\s+/g, ' ')).toMatch(refusal);
+  expect(result.code).toBe(code);
+  expect(readFiles(dirname(directory))).toEqual(before);
+});
+
+test('`restore` does not delete the interrupted restore of a newer version', async () => {
+  const [directory, bucket] = [await unpack(programVersion(), 'stopped'), await unpack(programVersion(), 'bucket')];
+  raiseFormat(directory);
+  writeFileSync(join(directory, ownFiles.unfinishedRestore), '{}');
+  writeFileSync(join(bucket, '..', 'key'), bucketKey);
+  const before = readFiles(directory);
+
+  const flags = [`--bucket=${pathToFileURL(bucket)}`, `--bucket-key-file=${join(bucket, '..', 'key')}`];
+  const result = await runInProcess(['restore', '--count=1', `--data=${dirname(directory)}`, ...flags]);
+
+  expect(result).toMatchObject({ code: 2, errors: expect.stringMatching(refusal) });
+  expect(readFiles(directory)).toEqual(before);
+});
+
+test('an embedded cluster refuses a newer data directory before any broker starts', async () => {
+  const directory = await unpack(programVersion(), 'killed');
+  raiseFormat(directory);
+  const before = readFiles(dirname(directory));
+
+  await expect(startCluster({ brokers: 2, directory: dirname(directory) })).rejects.toThrow(refusal);
+
+  expect(readFiles(dirname(directory))).toEqual(before);
+});
+
+test('an embedded cluster refuses a snapshot with newer data, or with a newer manifest', async () => {
+  const fromSnapshot = await unpack(programVersion(), 'snapshot');
+  const manifest = join(fromSnapshot, 'cluster.json');
+
+  raiseFormat(join(fromSnapshot, '1'));
+  await expect(startCluster({ fromSnapshot })).rejects.toThrow(refusal);
+  writeFileSync(manifest, JSON.stringify({ ...JSON.parse(readFileSync(manifest, 'utf8')), format: 999 }));
+  await expect(startCluster({ fromSnapshot })).rejects.toThrow('the snapshot has format 999');
+});
+
+test.each([
+  'restore --count=1',
+  'up --count=1',
+])('`%s` refuses a bucket whose newest entry is newer, and changes nothing', async (command) => {
+  const { directory, flags } = await unpackNewerBucket();
+  const before = readFiles(directory);
+
+  const result = await runInProcess([...command.split(' '), `--data=${join(dirname(directory), 'data')}`, ...flags]);
+
+  expect(result).toMatchObject({ code: 2, errors: expect.stringContaining('the backup has format version 99') });
+  const objects = (files: typeof before) => [...files].filter(([, bytes]) => bytes !== undefined);
+  expect(objects(readFiles(directory))).toEqual(objects(before));
+});
