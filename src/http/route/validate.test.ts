@@ -1,8 +1,7 @@
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import type { FastifyRequest } from 'fastify';
 import Type from 'typebox';
 import { describe, expect, test } from 'vitest';
+import { isCollected } from '#platform/node/tricks/testing.ts';
 import { readRecordRoutes } from '../records/read-routes.ts';
 import { v1Api } from './apis.ts';
 import type { Route } from './route.ts';
@@ -50,19 +49,13 @@ describe('checking a request', () => {
   });
 
   test('a rejected body does not stay in memory', async () => {
-    setFlagsFromString('--expose-gc');
-    const collectGarbage = runInNewContext('gc') as () => void;
     const rejectBody = () => {
       const body = { name: Array.from({ length: 10 }, () => ({})) };
       expect(() => validator.checkBody(Topic, body)).toThrow('"name" must be a string');
       return new WeakRef(body.name);
     };
 
-    const rejected = rejectBody();
-    await new Promise((resolve) => setImmediate(resolve)); // A WeakRef keeps its target until the end of the turn.
-    collectGarbage();
-
-    expect(rejected.deref()).toBeUndefined();
+    expect(await isCollected(rejectBody())).toBe(true);
   });
 
   const route = { query: Type.Object({ limit: Type.Optional(Type.Integer({ maximum: 10 })), all: Type.Boolean({ default: false }) }) };
