@@ -169,6 +169,7 @@ export class PartitionLog implements ReplicaLog {
     if (offset > this.logEndOffset)
       assert.fail(`the high watermark ${offset} of ${this.name} is above the log end offset ${this.logEndOffset}`);
     this.#highWatermark = offset;
+    this.producers.forgetStableTransactions(offset);
   }
 
   /** After a restart, this is the log start offset until the high watermark has reached the offset of the producer snapshot. */

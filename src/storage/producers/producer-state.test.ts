@@ -165,6 +165,18 @@ describe('producer states of transactional producers', () => {
     expect(log.lastStableOffset).toBe(3n);
   });
 
+  test('a log forgets a transaction when its marker is below the high watermark, even if nobody reads the last stable offset', async () => {
+    const { log } = await createLog(startWorld());
+    for (const sequence of [0, 1]) {
+      send(log, { sequence, isTransactional: true });
+      endTransaction(log, 'COMMIT');
+    }
+
+    log.highWatermark = 3n;
+
+    expect(log.producers.firstUnstableOffset(0n)).toBe(2n);
+  });
+
   test('a log rejects a marker with an old coordinator epoch, and a non-transactional batch during an open transaction (T8)', async () => {
     const { log } = await createLog(startWorld());
     send(log, { sequence: 0, isTransactional: true });

@@ -48,7 +48,7 @@ export class ProducerStates {
   readonly #producers = new Map<bigint, ProducerState>();
   /** Maps the first offset of each open transaction to its producer id. */
   readonly #ongoing = new Map<bigint, bigint>();
-  /** Transactions whose marker may still be above the high watermark. */
+  /** Transactions whose marker may still be above the high watermark, in the order of their markers. */
   #completed: CompletedTransaction[] = [];
   /** The headers of damaged batches that the states lack. They may be wrong, so they never confirm a duplicate. */
   #damaged: RecordBatch[] = [];
@@ -172,11 +172,18 @@ export class ProducerStates {
    */
   firstUnstableOffset(highWatermark: bigint): bigint | undefined {
     if (this.#ongoing.size === 0 && this.#completed.length === 0) return undefined;
-    this.#completed = this.#completed.filter((transaction) => transaction.lastOffset >= highWatermark);
+    this.forgetStableTransactions(highWatermark);
     let first: bigint | undefined;
     for (const offset of this.#ongoing.keys()) if (first === undefined || offset < first) first = offset;
     for (const { firstOffset } of this.#completed) if (first === undefined || firstOffset < first) first = firstOffset;
     return first;
+  }
+
+  /** Forgets the transactions whose marker is below the high watermark. */
+  forgetStableTransactions(highWatermark: bigint): void {
+    const oldest = this.#completed[0];
+    if (oldest !== undefined && oldest.lastOffset < highWatermark)
+      this.#completed = this.#completed.filter(({ lastOffset }) => lastOffset >= highWatermark);
   }
 
   /** Removes the states of producers that have been idle for `expirationMs` and have no open transaction. */
