@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { isCollected } from '#platform/node/tricks/testing.ts';
 import { RecordBatch } from '#protocol';
 import { batchOf, textsOf } from '../testing.ts';
 import { type PartitionTail, TailCache } from './tail-cache.ts';
@@ -132,4 +133,17 @@ test('the memory of a partition with few records per minute does not grow with i
   }
 
   expect(maxUsedBytes).toBeLessThan(32 * 1024);
+});
+
+test('the tail cache forgets a deleted partition, even if an idle partition was used longer ago', async () => {
+  const cache = new TailCache(1_000_000);
+  add(cache.tail(), 0n, 'idle');
+  const deleted = new WeakRef(cache.tail());
+  add(deleted.deref()!, 0n, 'deleted');
+
+  deleted.deref()!.clear();
+  add(cache.tail(), 0n, 'new');
+
+  expect(await isCollected(deleted)).toBe(true);
+  expect(cache.usedBytes).toBe(8192);
 });

@@ -25,7 +25,7 @@ interface Block {
 export class TailCache {
   readonly #budgetBytes: number;
   #usedBytes = 0;
-  /** The cached partitions, least recently used first. */
+  /** The partitions that have blocks, least recently used first. */
   readonly #tails = new Set<PartitionTail>();
 
   constructor(budgetBytes: number) {
@@ -56,12 +56,12 @@ export class TailCache {
     for (const tail of this.#tails) tail.expire();
   }
 
-  #handleSizeChange(growing: PartitionTail, bytes: number): void {
+  #handleSizeChange(changed: PartitionTail, bytes: number): void {
     this.#usedBytes += bytes;
+    if (changed.firstOffset === undefined) this.#tails.delete(changed);
     if (bytes < 0) return;
     for (const tail of this.#tails) {
-      while (this.#usedBytes > this.#budgetBytes && tail.evictOldest(tail === growing ? 1 : 0));
-      if (tail.firstOffset === undefined) this.#tails.delete(tail);
+      while (this.#usedBytes > this.#budgetBytes && tail.evictOldest(tail === changed ? 1 : 0));
       if (this.#usedBytes <= this.#budgetBytes) return;
     }
   }
