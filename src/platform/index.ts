@@ -12,6 +12,7 @@ export { minBrokerMemoryBytes, resolveBrokerMemory } from './broker-memory.ts';
 export { builtInTypeOf, isBytes, isError } from './built-in-types.ts';
 export { type Clock, resultWithin, sleep, type Timer, waitUpTo } from './clock.ts';
 export { escapeControlCharacters, escapeTerminalSequences } from './control-characters.ts';
+export { copyToKeep } from './copy-to-keep.ts';
 export {
   type Disk,
   DiskError,

@@ -1,4 +1,4 @@
-import { type Disk, DiskError, type DiskFile } from '#platform';
+import { copyToKeep, type Disk, DiskError, type DiskFile } from '#platform';
 import { crc32c } from '#protocol';
 import { firstIndexWhere } from '../format/first-index.ts';
 
@@ -6,6 +6,8 @@ const maxEntriesPerPage = 512;
 const minEntriesPerPage = 2;
 /** A cache has one entry per page for each this many bytes of its size. So even a small cache holds many pages. */
 const cacheBytesPerPageEntry = 2048;
+/** Memory for the objects around a cached page. The pages of small segments are much smaller than this. */
+const pageOverheadBytes = 512;
 const noBytes = Buffer.alloc(0);
 
 /** A search condition for the entry at byte `at`. If it holds for an entry, it must hold for all earlier entries. */
@@ -15,7 +17,8 @@ export type EntryCondition = (bytes: Buffer, at: number) => boolean;
 export class IndexCache {
   readonly entriesPerPage: number;
   readonly #maxBytes: number;
-  readonly #pages = new Map<Buffer, () => void>();
+  /** Where each page is stored. An entry must not refer to the {@link IndexFile}, because that would keep a deleted segment in memory. */
+  readonly #pages = new Map<Buffer, { readonly owner: Map<number, Buffer>; readonly index: number }>();
   #bytes = 0;
 
   constructor(maxBytes: number) {
@@ -23,15 +26,18 @@ export class IndexCache {
     this.entriesPerPage = Math.max(minEntriesPerPage, Math.min(maxEntriesPerPage, Math.floor(maxBytes / cacheBytesPerPageEntry)));
   }
 
-  add(page: Buffer, evict: () => void): void {
-    for (const [oldest, evictOldest] of this.#pages) {
-      if (this.#bytes + page.length <= this.#maxBytes) break;
+  /** Stores a copy of a page in `owner`, and removes it from there when it is evicted. */
+  add(owner: Map<number, Buffer>, index: number, page: Buffer): void {
+    this.#bytes += page.length + pageOverheadBytes;
+    for (const [oldest, place] of this.#pages) {
+      if (this.#bytes <= this.#maxBytes) break;
       this.#pages.delete(oldest);
-      this.#bytes -= oldest.length;
-      evictOldest();
+      this.#bytes -= oldest.length + pageOverheadBytes;
+      if (place.owner.get(place.index) === oldest) place.owner.delete(place.index);
     }
-    this.#pages.set(page, evict);
-    this.#bytes += page.length;
+    const copy = copyToKeep(page);
+    owner.set(index, copy);
+    this.#pages.set(copy, { owner, index });
   }
 }
 
@@ -134,7 +140,7 @@ export class IndexFile {
     const page = this.#reopenPage(index);
     const count = this.#countEntries(page, page.length / this.#entryBytes, holds);
     this.#bytes = index * this.#pageBytes + count * this.#entryBytes;
-    this.#lastEntry = Buffer.from(this.#entryOf(page, count - 1));
+    this.#lastEntry = copyToKeep(this.#entryOf(page, count - 1));
   }
 
   /**
@@ -207,7 +213,7 @@ export class IndexFile {
 
   /** Makes a page the last one, and moves it into memory, so that it can change. */
   #reopenPage(index: number): Buffer {
-    const page = Buffer.from(this.#page(index));
+    const page = copyToKeep(this.#page(index));
     this.#hasLostEntries ||= page.length < this.#bytesOfPage(index);
     for (const later of this.#pages.keys()) if (later > index) this.#pages.delete(later);
     this.#checksums.splice(index);
@@ -221,9 +227,7 @@ export class IndexFile {
   }
 
   #addToCache(index: number, bytes: Buffer): void {
-    if (this.#pages.has(index) || !this.#isIntact(index, bytes)) return;
-    this.#pages.set(index, bytes);
-    this.#cache.add(bytes, () => void (this.#pages.get(index) === bytes && this.#pages.delete(index)));
+    if (!this.#pages.has(index) && this.#isIntact(index, bytes)) this.#cache.add(this.#pages, index, bytes);
   }
 
   /** Reads a part of the file. Returns no bytes after an error, unless the error is temporary and the caller can retry. */

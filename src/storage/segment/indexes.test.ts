@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { silentLogger } from '#platform';
+import { isCollected } from '#platform/node/tricks/testing.ts';
 import { buildEndTransactionMarker } from '#protocol';
 import type { LogDirectory, PartitionLog } from '../index.ts';
 import { batchOf, contentOf, createLog, openDirectory, readBatches, startWorld, type World } from '../testing.ts';
@@ -182,6 +183,32 @@ test('an offset index behaves like a list of its entries, whatever is appended, 
     }),
     { numRuns: 40 },
   );
+});
+
+describe('the index cache with the tiny indexes of small segments', () => {
+  /** Creates an index file of three entries, and loads its only page into the cache. */
+  function loadIndex(host: { disk: World['disk']; indexCache: IndexCache }): { file: IndexFile; page: ArrayBufferLike } {
+    const file = new IndexFile(offsetIndexEntryBytes, host, () => '/index');
+    for (const value of [1, 2, 3]) file.append(Buffer.alloc(offsetIndexEntryBytes, value));
+    host.disk.open('/index', 'create').write([file.encode()], 0);
+    file.markAsWritten();
+    return { file, page: file.findLast((bytes, at) => bytes[at]! <= 2).entry!.buffer };
+  }
+
+  test('a page keeps neither a larger buffer nor its deleted segment in memory', async () => {
+    const host = { disk: startWorld().disk, indexCache: new IndexCache(1_000_000) };
+
+    expect(await isCollected(new WeakRef(loadIndex(host).file))).toBe(true);
+    expect(loadIndex(host).page.byteLength).toBe(3 * offsetIndexEntryBytes);
+  });
+
+  test('the objects around each page count towards the size of the cache', () => {
+    const host = { disk: startWorld().disk, indexCache: new IndexCache(10_000) };
+
+    const files = Array.from({ length: 100 }, () => loadIndex(host).file);
+
+    expect(files.filter(({ memoryBytes }) => memoryBytes === files.at(-1)!.memoryBytes).length).toBeLessThan(20);
+  });
 });
 
 test('an index has at most segment.index.bytes, and a time index reserves its last entry until the segment is rolled', () => {
