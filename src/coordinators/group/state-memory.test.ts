@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { isCollected } from '#platform/node/tricks/testing.ts';
 import { StateMemory } from '../runtime/index.ts';
-import { encodeSubscription, TestCoordinator } from './testing.ts';
+import { createTopics, encodeSubscription, TestCoordinator } from './testing.ts';
 
 const largeProtocols = [{ name: 'range', metadata: Buffer.concat([encodeSubscription({ topics: ['orders'] }), Buffer.alloc(100_000)]) }];
 
@@ -80,4 +81,25 @@ test('groups count no memory after they were deleted', () => {
   for (const { groupId } of groups.get((core) => core.listGroups())) groups.get((core, scope) => core.deleteGroup(groupId, scope));
 
   expect(groups.memory.size.bytes).toBe(0);
+});
+
+test('an empty group keeps no old topics image in memory', async () => {
+  const groups = new TestCoordinator();
+  const old = new WeakRef(groups.topics);
+  for (const memberEpoch of [0, 1, -1]) expect(groups.consumerHeartbeat('a', memberEpoch).error).toBeUndefined();
+
+  groups.topics = createTopics({ payments: 1 });
+
+  expect(await isCollected(old)).toBe(true);
+  expect(groups.get((core) => core.describeConsumerGroup('readers')).groupState).toBe('Empty');
+});
+
+test('a member of a classic group keeps no larger buffer in memory, neither before nor after a failover', () => {
+  const groups = new TestCoordinator();
+  groups.stableGroup(1);
+
+  for (const coordinator of [groups, groups.failover()]) {
+    const { memberMetadata, memberAssignment } = coordinator.get((core) => core.describeGroup('readers')).members[0]!;
+    for (const bytes of [memberMetadata, memberAssignment]) expect(bytes.buffer.byteLength).toBe(bytes.length);
+  }
 });

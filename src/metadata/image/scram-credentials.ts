@@ -1,4 +1,5 @@
 import { createHash, createHmac } from 'node:crypto';
+import { copyToKeep } from '#platform';
 import type { UserScramCredentialRecord } from '#protocol/stored/metadata-log.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { PersistentMap } from './persistent-map.ts';
@@ -86,7 +87,7 @@ export class ScramCredentials implements ScramCredentialsImage {
 
 /** Copies the secrets of a record, because the buffers of the record would keep a whole batch of the metadata log in memory. */
 export function scramCredentialOfRecord({ salt, storedKey, serverKey, iterations }: UserScramCredentialRecord): ScramCredential {
-  return { salt: Buffer.from(salt), storedKey: Buffer.from(storedKey), serverKey: Buffer.from(serverKey), iterations };
+  return { salt: copyToKeep(salt), storedKey: copyToKeep(storedKey), serverKey: copyToKeep(serverKey), iterations };
 }
 
 export function* scramCredentialRecords(credentials: ScramCredentialsImage): Generator<MetadataRecord> {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { IdMap, IdSet } from '#platform';
+import { copyToKeep, IdMap, IdSet } from '#platform';
 import { KafkaError } from '#protocol';
 import type { GroupMetadataValueInput } from '#protocol/stored/classic-groups.ts';
 import { consumerProtocolType, decodeSubscription } from '#protocol/stored/subscription.ts';
@@ -259,14 +259,14 @@ export class ClassicGroup implements Group, RebalancingGroup {
         clientHost,
         rebalanceTimeoutMs: stored.rebalanceTimeout === undefined || stored.rebalanceTimeout < 0 ? sessionTimeout : stored.rebalanceTimeout,
         sessionTimeoutMs: sessionTimeout,
-        protocols: [{ name: protocol ?? '', metadata: subscription }],
+        protocols: [{ name: protocol ?? '', metadata: copyToKeep(subscription) }],
         assignment: emptyBuffer,
         pendingJoinId: undefined,
         pendingSyncId: undefined,
         isNew: false,
         stateBytes: 0,
       };
-      member.assignment = assignment;
+      member.assignment = copyToKeep(assignment);
       this.#countMemory(member);
       member.pendingSyncId = undefined;
       this.members.set(memberId, member);

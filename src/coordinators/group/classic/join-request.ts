@@ -1,3 +1,4 @@
+import { copyToKeep } from '#platform';
 import type { JoinGroupRequest } from '#protocol/apis/join-group.ts';
 import type { MemberProtocol } from './member.ts';
 
@@ -41,7 +42,7 @@ export function parseJoinRequest(request: JoinGroupRequest, caller: Caller, apiV
     rebalanceTimeoutMs: request.rebalanceTimeoutMs < 0 ? sessionTimeoutMs : request.rebalanceTimeoutMs,
     protocolType,
     // Copies the metadata, so that the network buffer can be released.
-    protocols: request.protocols.map(({ name, metadata }) => ({ name, metadata: Buffer.from(metadata) })),
+    protocols: request.protocols.map(({ name, metadata }) => ({ name, metadata: copyToKeep(metadata) })),
     requiresMemberId: apiVersion >= 4,
     canSkipAssignment: apiVersion >= 9,
   };

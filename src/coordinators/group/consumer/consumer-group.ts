@@ -1,4 +1,5 @@
 import type { AclImage } from '#metadata';
+import { copyToKeep } from '#platform';
 import type { ConsumerGroupMemberMetadataValueInput } from '#protocol/stored/consumer-groups.ts';
 import type { TopicsImage } from '../decision-builder.ts';
 import type { Group, OffsetCommitter, TopicToCommit } from '../group.ts';
@@ -286,6 +287,9 @@ function withMetadata(member: ConsumerMember, value: ConsumerGroupMemberMetadata
     classic:
       classicMemberMetadata == null
         ? undefined
-        : { sessionTimeoutMs: classicMemberMetadata.sessionTimeoutMs, protocols: classicMemberMetadata.supportedProtocols },
+        : {
+            sessionTimeoutMs: classicMemberMetadata.sessionTimeoutMs,
+            protocols: classicMemberMetadata.supportedProtocols.map(({ name, metadata }) => ({ name, metadata: copyToKeep(metadata) })),
+          },
   };
 }

@@ -64,9 +64,9 @@ export abstract class ModernGroupDraft<Group extends ChangeableGroup<Group, Reco
   /** Increments the group epoch if subscribed topics were created, deleted or got more partitions. */
   bumpEpochIfTopicsChanged(): void {
     const { topics } = this.builder.services;
-    if (this.#group.isEmpty || this.#group.topicsOfMetadataHash === topics) return;
+    if (this.#group.isEmpty || this.#group.topicsOfMetadataHash?.deref() === topics) return;
     if (this.#hashSubscribedTopics() !== this.#group.metadataHash) this.bumpGroupEpoch();
-    else this.original.topicsOfMetadataHash = topics;
+    else this.original.topicsOfMetadataHash = new WeakRef(topics);
   }
 
   /**

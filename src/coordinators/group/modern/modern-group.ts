@@ -32,8 +32,11 @@ export abstract class ModernGroup<Member extends ModernMember, Target> {
   /** Member ids of the static members, by `group.instance.id`. */
   readonly memberIdByInstanceId: Map<string, string>;
   readonly targetAssignments: Map<string, Target>;
-  /** The topics image from which {@link metadataHash} was computed. The hash is computed again only when there is a newer image. */
-  topicsOfMetadataHash: TopicsImage | undefined;
+  /**
+   * The topics image from which {@link metadataHash} was computed. The hash is computed again only when there is a newer image. The
+   * reference is weak, because each empty group would otherwise keep another old image in memory.
+   */
+  topicsOfMetadataHash: WeakRef<TopicsImage> | undefined;
 
   /** @param original the group to copy. It must not change while the copy is used. Copying takes constant time. */
   constructor(groupId: string, original?: ModernGroup<Member, Target>) {
