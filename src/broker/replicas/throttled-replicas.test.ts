@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
-import { EffectiveConfigs } from '#metadata';
+import { applyRecords, EffectiveConfigs, emptyImage } from '#metadata';
 import { configRecord } from '#metadata/testing.ts';
+import { isCollected } from '#platform/node/tricks/testing.ts';
 import { TestBroker } from '../testing.ts';
 import { ThrottledReplicas } from './throttled-replicas.ts';
 
@@ -16,4 +17,21 @@ test.each([
   const { includes } = throttled.settings(broker.image);
 
   expect([0, 1, 2].filter((partition) => includes('orders', partition))).toEqual(expected);
+});
+
+test('the list of throttled replicas of a deleted topic does not stay in memory', async () => {
+  const configs = new EffectiveConfigs({ nodeId: 1, properties: new Map([['follower.replication.throttled.rate', '1000']]) });
+  const throttled = new ThrottledReplicas(configs, 'follower');
+  const throttleTopic = () => {
+    const name = 'follower.replication.throttled.replicas';
+    const image = applyRecords([configRecord(2, 'orders', name, '0:1')]);
+    expect(throttled.settings(image).includes('orders', 0)).toBe(true);
+    return new WeakRef(configs.topic(image, 'orders', name));
+  };
+
+  const list = throttleTopic();
+  const afterDeletion = throttled.settings(emptyImage);
+
+  expect(await isCollected(list)).toBe(true);
+  expect(afterDeletion.bytesPerSecond).toBe(1000);
 });

@@ -1,4 +1,5 @@
 import { type EffectiveConfigs, hasOpenGoals, type MetadataImage, readGoals, throttledRateOf } from '#metadata';
+import { getOrInsert } from '#platform';
 import type { ThrottleSettings } from '#replication';
 
 type ThrottledPartitions = ReadonlySet<number> | 'all';
@@ -12,8 +13,8 @@ type ThrottledPartitions = ReadonlySet<number> | 'all';
 export class ThrottledReplicas {
   readonly #configs: EffectiveConfigs;
   readonly #role: 'leader' | 'follower';
-  /** Parsed lists of throttled replicas by topic. A list may contain thousands of replicas, so it is parsed only when it changes. */
-  readonly #parsed = new Map<string, { readonly list: readonly string[]; readonly partitions: ThrottledPartitions }>();
+  /** Parsed lists of throttled replicas. A list may contain thousands of replicas, so it is parsed only when it changes. */
+  readonly #parsed = new WeakMap<readonly string[], ThrottledPartitions>();
 
   constructor(configs: EffectiveConfigs, role: 'leader' | 'follower') {
     this.#configs = configs;
@@ -22,7 +23,6 @@ export class ThrottledReplicas {
 
   settings(image: MetadataImage): ThrottleSettings {
     const rate = this.#configs.broker(image, `${this.#role}.replication.throttled.rate`);
-    if (rate === Number.MAX_SAFE_INTEGER) this.#parsed.clear();
     const isListed = (topic: string, partition: number) => {
       const partitions = this.#throttledPartitionsOf(image, topic);
       return partitions === 'all' || partitions.has(partition);
@@ -39,11 +39,7 @@ export class ThrottledReplicas {
 
   #throttledPartitionsOf(image: MetadataImage, topic: string): ThrottledPartitions {
     const list = this.#configs.topic(image, topic, `${this.#role}.replication.throttled.replicas`);
-    const known = this.#parsed.get(topic);
-    if (known?.list === list) return known.partitions;
-    const partitions = parseThrottledReplicas(list, this.#configs.nodeId);
-    this.#parsed.set(topic, { list, partitions });
-    return partitions;
+    return getOrInsert(this.#parsed, list, () => parseThrottledReplicas(list, this.#configs.nodeId));
   }
 }
 

@@ -165,7 +165,7 @@ export class Controller implements ControllerState {
 
   updateDerivedState(delta: MetadataDelta, now: number): void {
     this.replicaCounts.applyDelta(delta);
-    for (const topic of delta.topics.deleted) this.#collisions.get(this.#collisionKeyOf(topic.name))?.delete(topic.name);
+    for (const topic of delta.topics.deleted) this.#removeCollisionKey(topic.name);
     for (const topic of delta.topics.created) this.addCollisionKey(topic.name);
     for (const { id, before, after } of delta.brokers) {
       if (!after?.fenced || before?.epoch !== after.epoch) this.#fencedAt.delete(id);
@@ -184,5 +184,12 @@ export class Controller implements ControllerState {
     if (!canCollide(name) && !this.settings.nameRules.ignoresCase) return;
     const key = this.#collisionKeyOf(name);
     getOrInsert(this.#collisions, key, () => new Set()).add(name);
+  }
+
+  #removeCollisionKey(name: string): void {
+    const key = this.#collisionKeyOf(name);
+    const names = this.#collisions.get(key);
+    names?.delete(name);
+    if (names?.size === 0) this.#collisions.delete(key);
   }
 }

@@ -164,6 +164,15 @@ test("two topics cannot have names that differ only in '.' and '_', unless one r
   expect(cluster.createTopics([createTopicRequest('a_b')])[0]).toMatchObject({ errorCode: 'NONE' });
 });
 
+test('the controller keeps nothing for the collision check of a deleted topic', () => {
+  const cluster = createClusterOfThree();
+  cluster.createTopics([createTopicRequest('a.b')]);
+
+  cluster.execute(deleteTopics(cluster.controller, { topics: [], topicNames: ['a.b'], timeoutMs: 1 }, 5));
+
+  expect(cluster.controller.similarTopics('a.b')).toStrictEqual(cluster.controller.similarTopics('never.created'));
+});
+
 test('CreateTopics rejects a topic that is in the request twice, and creates the other topics', () => {
   const cluster = createClusterOfThree();
 
