@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import type { ConsoleFile, ConsoleFiles } from '#http/console/files.ts';
+import { findLicenses, licenseFile } from './licenses.ts';
 
 const root = join(import.meta.dirname, '..');
 const cache = join(root, 'node_modules', '.cache');
@@ -18,13 +19,19 @@ const contentTypes: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 };
 
+interface BuiltConsole {
+  readonly files: ConsoleFiles;
+  /** The list of the libraries in the files: see licenses.ts. */
+  readonly licenses: string;
+}
+
 /**
  * Builds the web console from its sources. Keeps the result, so that the next call is fast if no source has changed. The published package
  * contains the built files instead: see bundle.ts.
  */
-export async function buildConsole(): Promise<ConsoleFiles> {
+export async function buildConsole(): Promise<BuiltConsole> {
   const cached = join(cache, `console-${hashOf(inputs.flatMap(listFiles))}.json`);
-  if (existsSync(cached)) return JSON.parse(readFileSync(cached, 'utf8')) as ConsoleFiles;
+  if (existsSync(cached)) return JSON.parse(readFileSync(cached, 'utf8')) as BuiltConsole;
   const { build } = await import('vite');
   const result = await build({
     configFile: false,
@@ -35,6 +42,7 @@ export async function buildConsole(): Promise<ConsoleFiles> {
     build: {
       write: false,
       target: 'es2023',
+      license: { fileName: licenseFile },
       // Inline files would need exceptions in the Content-Security-Policy.
       assetsInlineLimit: 0,
       modulePreload: { polyfill: false },
@@ -45,11 +53,12 @@ export async function buildConsole(): Promise<ConsoleFiles> {
     },
   });
   const { output } = (Array.isArray(result) ? result[0] : result) as { output: readonly BuiltFile[] };
-  const files = Object.fromEntries(output.map((file) => [file.fileName, toConsoleFile(file)]));
+  const served = output.filter(({ fileName }) => fileName !== licenseFile);
+  const built = { files: Object.fromEntries(served.map((file) => [file.fileName, toConsoleFile(file)])), licenses: findLicenses(output) };
   mkdirSync(cache, { recursive: true });
-  writeFileSync(`${cached}.${process.pid}`, JSON.stringify(files));
+  writeFileSync(`${cached}.${process.pid}`, JSON.stringify(built));
   renameSync(`${cached}.${process.pid}`, cached);
-  return files;
+  return built;
 }
 
 interface BuiltFile {

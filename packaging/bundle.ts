@@ -5,6 +5,7 @@ import { build, type InlineConfig, normalizePath, type Plugin, type Rolldown } f
 import { readWasmCode } from '#platform/node/wasm-code.ts';
 import { buildConsole } from './build-console.ts';
 import { cannotBeBundled } from './cannot-be-bundled.ts';
+import { findLicenses, licenseFile, mergeLicenses } from './licenses.ts';
 
 export const root = join(import.meta.dirname, '..');
 
@@ -93,8 +94,6 @@ const plainTextCodecs: Plugin = {
   },
 };
 
-const licenseFile = 'THIRD-PARTY-LICENSES.md';
-
 /** Modules that other entry points load with {@link loadProgram}, to start faster. */
 const programModules = [
   'src/cli/index.ts',
@@ -113,7 +112,8 @@ export async function bundle(
   shape: { isOneFile: boolean; hasNodeModules?: boolean },
 ): Promise<void> {
   const replaced = new Set<string>();
-  const plugins = [includeConsole(), includeThreadProgram(), omitUnusedCode(replaced), inlineLazyModules(replaced)];
+  const licenses: string[] = [];
+  const plugins = [includeConsole(licenses), includeThreadProgram(licenses), omitUnusedCode(replaced), inlineLazyModules(replaced)];
   if (!(shape.hasNodeModules ?? !shape.isOneFile)) plugins.unshift(omitOptionalPackages());
   if (shape.isOneFile) {
     await build(configure(entries, outDir, { plugins, minify: true, output: { codeSplitting: false } }));
@@ -128,8 +128,10 @@ export async function bundle(
     )) as Rolldown.RolldownOutput;
     if (needsLibrary) await writeCommonJsEntries(entries, outDir, output);
     await build(configure(entries, outDir, { plugins: [loadFromProgram(output)], emptyOutDir: false }));
-    mergeLicenses(join(directory, licenseFile), join(outDir, licenseFile));
+    licenses.push(findLicenses(output));
+    rmSync(join(directory, licenseFile));
   }
+  writeFileSync(join(outDir, licenseFile), mergeLicenses([...licenses, readFileSync(join(outDir, licenseFile), 'utf8')]));
   const missed = [...lazyModules.map(({ from }) => from), ...Object.keys(reducedFiles)].filter((name) => !replaced.has(name));
   if (missed.length > 0) throw new Error(`the sources no longer contain ${missed.join(', ')}: update the tables in bundle.ts`);
 }
@@ -187,15 +189,6 @@ function configure(
   };
 }
 
-/** Adds the licenses in one file to another one, and deletes the first file. */
-function mergeLicenses(from: string, to: string): void {
-  const others = readFileSync(to, 'utf8')
-    .split(/^(?=## )/m)
-    .slice(1);
-  writeFileSync(to, `${[readFileSync(from, 'utf8'), ...others].map((license) => license.trimEnd()).join('\n\n')}\n`);
-  rmSync(from);
-}
-
 /** Replaces the modules that are part of the program with code that loads them. */
 function loadFromProgram(output: Rolldown.RolldownOutput['output']): Plugin {
   return {
@@ -211,13 +204,14 @@ function loadFromProgram(output: Rolldown.RolldownOutput['output']): Plugin {
 }
 
 /** Replaces the module that loads the web console with the built files. They are compressed together, which makes them smaller. */
-function includeConsole(): Plugin {
+function includeConsole(licenses: string[]): Plugin {
   return {
     name: 'include-console',
     async load(id) {
       if (id !== moduleId('src/http/console/files.ts')) return null;
-      const files = Buffer.from(JSON.stringify(await buildConsole()));
-      const compressed = brotliCompressSync(files).toString('base64');
+      const built = await buildConsole();
+      licenses.push(built.licenses);
+      const compressed = brotliCompressSync(JSON.stringify(built.files)).toString('base64');
       return `import { brotliDecompressSync } from 'node:zlib';
         export const loadConsoleFiles = async () => JSON.parse(brotliDecompressSync(Buffer.from('${compressed}', 'base64')).toString());`;
     },
@@ -225,7 +219,7 @@ function includeConsole(): Plugin {
 }
 
 /** Replaces the module that names the program of the record thread with the code of this program, in one CommonJS script. */
-function includeThreadProgram(): Plugin {
+function includeThreadProgram(licenses: string[]): Plugin {
   return {
     name: 'include-thread-program',
     async load(id) {
@@ -241,6 +235,7 @@ function includeThreadProgram(): Plugin {
           write: false,
           target: 'node22',
           minify: true,
+          license: { fileName: licenseFile },
           rolldownOptions: {
             platform: 'node',
             external: [optionalPackages],
@@ -248,8 +243,9 @@ function includeThreadProgram(): Plugin {
           },
         },
       });
-      const { output } = result as { output: readonly { code?: string }[] };
-      return `export const programSource = ${JSON.stringify(output[0]!.code)};`;
+      const { output } = result as Rolldown.RolldownOutput;
+      licenses.push(findLicenses(output));
+      return `export const programSource = ${JSON.stringify(output[0].code)};`;
     },
   };
 }

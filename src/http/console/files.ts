@@ -14,6 +14,6 @@ export type ConsoleFiles = Readonly<Record<string, ConsoleFile>>;
 export async function loadConsoleFiles(): Promise<ConsoleFiles> {
   // With a literal path, the compiler would write type declarations for packaging/ too.
   const builder = new URL('../../../packaging/build-console.ts', import.meta.url).href;
-  const { buildConsole } = (await import(builder)) as { buildConsole(): Promise<ConsoleFiles> };
-  return buildConsole();
+  const { buildConsole } = (await import(builder)) as { buildConsole(): Promise<{ files: ConsoleFiles }> };
+  return (await buildConsole()).files;
 }

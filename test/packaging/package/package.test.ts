@@ -38,7 +38,7 @@ describe('installing the package that npm pack creates', { timeout: 300_000 }, (
     expect(modules).toEqual(['kafka-lite-cluster']);
     expect(Object.keys(scripts).filter((name) => /install|^prepare$/.test(name) && !name.includes(':'))).toEqual([]);
     expect(files.filter((name) => /\.test\.|(^|\/)testing\./.test(name) && !name.startsWith('examples/'))).toEqual([]);
-    expect(readFileSync(join(own, 'dist', 'THIRD-PARTY-LICENSES.md'), 'utf8')).toMatch(/fastify[\s\S]*prom-client/);
+    expect(readFileSync(join(own, 'dist', 'THIRD-PARTY-LICENSES.md'), 'utf8')).toMatch(/## fastify[\s\S]*## preact[\s\S]*## prom-client/);
   });
 
   test('the HTTP client is a file without imports, so that browsers can load it', () => {
