@@ -1,9 +1,10 @@
 /**
- * Switches the documentation and the examples from a clone and its tarball to the package on npm.
- * Run `node packaging/announce-release.ts` once, for the first release: see CONTRIBUTING.md.
+ * Makes the documentation, the examples and the chart name the published packages and image, in the version of package.json.
+ * Run `npx node packaging/announce-release.ts` for each release: see CONTRIBUTING.md.
  */
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { findRepository, imageName, type Release, testcontainersTag } from './release-names.ts';
 
 const root = join(import.meta.dirname, '..');
 
@@ -17,30 +18,69 @@ const pagesForNpx = ['README.md', 'docs/getting-started.md', 'docs/operating/dep
 
 /** Lists the files that tell users how to install or start the program, relative to the root of the repository. */
 export function listInstructions(): string[] {
-  const patterns = ['README.md', 'CHANGELOG.md', 'docs/**/*.md', 'examples/README.md', 'examples/*/package.json'];
+  const patterns = ['README.md', 'CHANGELOG.md', 'docs/**/*.md', 'examples/README.md', 'examples/*/package.json', 'deploy/*/values.yaml'];
   return globSync(patterns, { cwd: root }).map((path) => path.replaceAll('\\', '/'));
 }
 
-/**
- * Rewrites one file of {@link listInstructions} for the published package.
- * @param version the release that the examples depend on
- */
-export function announceRelease(path: string, text: string, version: string): string {
+/** Rewrites one file of {@link listInstructions} for a release. The file may be from before the first release, or name an earlier one. */
+export function announceRelease(path: string, text: string, release: Release): string {
+  // The changelog describes earlier releases too.
+  if (path === 'CHANGELOG.md') return text;
+  return namePublishedImage(namePublishedPackages(path, text, release), release);
+}
+
+function namePublishedPackages(path: string, text: string, { version }: Release): string {
   const installed = text
     .replaceAll(notice, path === 'README.md' ? announcement : '')
     .replaceAll(/\.\/python\/dist\/kafka_lite_cluster-\S+\.whl/g, 'kafka-lite-cluster')
-    .replaceAll(/file:\.\.\/\.\.\/kafka-lite-cluster-[\d.]+\.tgz/g, version)
+    .replaceAll(/(?<="kafka-lite-cluster": ")[^"]+/g, version)
     .replaceAll(/\.\/kafka-lite-cluster-[\d.]+\.tgz/g, 'kafka-lite-cluster');
   return pagesForNpx.includes(path) ? installed.replaceAll('./kafka-lite-cluster ', 'npx kafka-lite-cluster ') : installed;
 }
 
+function namePublishedImage(text: string, { version, repository }: Release): string {
+  const name = imageName(repository);
+  const image = `${name}:${version}`;
+  return (
+    text
+      // Before the first release, users build the image.
+      .replaceAll(/In a clone, `docker build [^`]+` builds \[the image\](\(\S+\))/g, `[The image]$1 is \`${image}\``)
+      .replaceAll(/Build the \[image\](\(\S+\)) in a clone with `[^`]+`, and change (the `image:` lines)/g, 'Change $2 to [our image]$1')
+      .replaceAll(/build (\[our image\]\S+) with such a tag: `[^`]+`/g, `use $1 as \`${name}:${testcontainersTag}\`, the newest release.`)
+      .replaceAll(/\[Build the image\]\S+ and push it to your registry\. Then, in a clone/g, 'In a clone')
+      .replaceAll(/(?: --set |,)image\.repository=registry\.example\.org\/kafka-lite-cluster/g, '')
+      .replaceAll(/(?<=^docker run .* )kafka-lite-cluster$|(?<=^ +image: )kafka-lite-cluster(?= |$)/gm, image)
+      .replaceAll(/(?<=^ +repository: )kafka-lite-cluster$/gm, name)
+      // Later, the version changes, and the owner may.
+      .replaceAll(/ghcr\.io\/[\w-]+\/kafka-lite-cluster/g, name)
+      .replaceAll(/(?<=\/kafka-lite-cluster:|image\.tag=)\d+\.\d+\.\d+/g, (tag) => (tag === testcontainersTag ? tag : version))
+  );
+}
+
+/** Returns the files of this checkout that do not name the release yet, each with its new text. */
+function findOutdatedInstructions(version: string): { path: string; text: string }[] {
+  const release = { version, repository: findRepository(root) };
+  return listInstructions().flatMap((path) => {
+    const before = readFileSync(join(root, path), 'utf8');
+    const text = announceRelease(path, before, release);
+    return text === before ? [] : [{ path, text }];
+  });
+}
+
+/** @throws Error if a file of this checkout names another version, or the image of another owner */
+export function checkAnnounced(version: string): void {
+  const paths = findOutdatedInstructions(version).map(({ path }) => path);
+  if (paths.length === 0) return;
+  throw new Error(
+    `These files do not name version ${version} or the image ${imageName(findRepository(root))}: ${paths.join(', ')}. ` +
+      'Run `npx node packaging/announce-release.ts`, and commit the result.',
+  );
+}
+
 if (process.argv[1] === import.meta.filename) {
   const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
-  for (const path of listInstructions()) {
-    const before = readFileSync(join(root, path), 'utf8');
-    const after = announceRelease(path, before, version);
-    if (after === before) continue;
-    writeFileSync(join(root, path), after);
+  for (const { path, text } of findOutdatedInstructions(version)) {
+    writeFileSync(join(root, path), text);
     console.log(`Updated ${path}`);
   }
 }

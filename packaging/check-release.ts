@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { checkAnnounced } from './announce-release.ts';
 
 /** The texts that name the version. */
 export interface ReleaseFiles {
@@ -41,7 +42,9 @@ if (process.argv[1] === import.meta.filename) {
   const { version } = JSON.parse(read('package.json')) as { version: string };
   try {
     const tag = process.argv[2];
-    console.log(releaseNotes(tag, { version, changelog: read('CHANGELOG.md'), chart: read('deploy/kubernetes/Chart.yaml') }));
+    const notes = releaseNotes(tag, { version, changelog: read('CHANGELOG.md'), chart: read('deploy/kubernetes/Chart.yaml') });
+    if (tag !== undefined) checkAnnounced(version);
+    console.log(notes);
     if (tag === undefined) console.error(`\nThe files agree on version ${version}. CONTRIBUTING.md lists the steps to release it.`);
   } catch (error) {
     console.error((error as Error).message);

@@ -21,7 +21,15 @@ const fromRegistry = new RegExp(
     .join('|'),
 );
 /** Instructions that are obsolete after the first release. */
-const fromTarball = /not on (npm|PyPI)|kafka_lite_cluster-\S+\.whl|until the package|kafka-lite-cluster-[\d.]+\.tgz/i;
+const fromClone = new RegExp(
+  [
+    /not on (npm|PyPI)|kafka_lite_cluster-\S+\.whl|until the package|kafka-lite-cluster-[\d.]+\.tgz/,
+    /`docker build|build (the |\[)+image|image\.repository=|(^docker run .*|image:|repository:) kafka-lite-cluster( #|$)/,
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+  'i',
+);
 
 /** Pages, examples, deployment files, and the sources with their messages. own-command.ts only repeats what the user has typed. */
 const filesForUsers = [
@@ -38,8 +46,8 @@ function findLines(pattern: RegExp, textOf: (path: string) => string = read): st
   );
 }
 
-test('users are sent to npm only after the first release, and to a tarball only before it', () => {
-  expect(findLines(isReleased ? fromTarball : fromRegistry), 'see "Release a version" in CONTRIBUTING.md').toEqual([]);
+test('users are sent to npm only after the first release, and to their own build only before it', () => {
+  expect(findLines(isReleased ? fromClone : fromRegistry), 'see "Release a version" in CONTRIBUTING.md').toEqual([]);
 });
 
 test('every tarball in the instructions has the name that npm pack gives it', () => {
@@ -50,11 +58,28 @@ test('every wheel in the instructions has the current version', () => {
   expect(findLines(/kafka_lite_cluster-\S+\.whl/).filter((line) => !line.includes(`-${version}-py3-none-any.whl`))).toEqual([]);
 });
 
-test('announcing the release replaces every tarball with the package on npm', () => {
-  const instructions = listInstructions();
-  const announced = (path: string) => (instructions.includes(path) ? announceRelease(path, read(path), version) : read(path));
+const instructions = listInstructions();
+const announced = (path: string, release = { version: '1.2.3', repository: 'Some-Owner/fork' }) =>
+  instructions.includes(path) ? announceRelease(path, read(path), release) : read(path);
 
-  expect(findLines(fromTarball, announced)).toEqual([]);
+test('announcing a release names the published image in the pages and the chart', () => {
+  const image = 'ghcr.io/some-owner/kafka-lite-cluster';
+
+  expect(announced('docs/operating/deployment.md')).toContain(`:9092 ${image}:1.2.3\n`);
+  expect(announced('docs/migration.md')).toContain(`image: ${image}:1.2.3 `);
+  expect(announced('docs/migration.md')).toContain(`\`${image}:8.0.0\``);
+  expect(announced('docs/operating/kubernetes.md')).toContain('image.tag=1.2.3\n');
+  expect(announced('deploy/kubernetes/values.yaml')).toContain(`  repository: ${image}\n`);
+});
+
+test('announcing a later release leaves no trace of the earlier version or owner', () => {
+  const later = { version: '1.3.0', repository: 'other/kafka-lite-cluster' };
+
+  expect(instructions.filter((path) => announceRelease(path, announced(path), later) !== announced(path, later))).toEqual([]);
+});
+
+test('announcing a release replaces every build in a clone with the published package or image', () => {
+  expect(findLines(fromClone, announced)).toEqual([]);
   expect(announced('README.md')).toContain('`npx kafka-lite-cluster up`');
   expect(announced('README.md')).toContain('`npm i -D kafka-lite-cluster vitest kafkajs`');
   expect(announced('docs/getting-started.md')).toContain('$ npm i -D kafka-lite-cluster vitest kafkajs\n');

@@ -1,7 +1,10 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { checkAnnounced } from '../packaging/announce-release.ts';
+import { listAdvisories } from '../packaging/audit-bundle.ts';
 import { releaseNotes } from '../packaging/check-release.ts';
+import { listLibraries, mergeLicenses } from '../packaging/licenses.ts';
 import { run } from './support/processes.ts';
 import { invalidNpmCommands, npmScriptsIn } from './support/shown-commands.ts';
 
@@ -41,6 +44,29 @@ test('the script of release:check fails for the tag of another version, and prin
   const ended = await run(process.execPath, ['packaging/check-release.ts', 'v0.0.0'], { cwd: root });
 
   expect(ended).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining('The tag is v0.0.0') });
+});
+
+test('the release check refuses a chart that names the image of another owner', () => {
+  vi.stubEnv('GITHUB_REPOSITORY', 'Not-The-Owner/fork');
+
+  expect(() => checkAnnounced('1.1.0')).toThrow(/ghcr\.io\/not-the-owner\/kafka-lite-cluster: .*deploy\/kubernetes\/values\.yaml/);
+});
+
+test('the merged licenses name each version of a library once, and keep the headings inside a license', () => {
+  const first = '# Licenses\n\n## b - 1.0.0 (MIT)\n\n## Terms\n\nFree.\n';
+  const second = '# Licenses\n\n## @scope/a - 2.0.0\n\n## b - 1.0.0 (MIT)\n\n## Terms\n\nFree.\n\n## b - 1.1.0 (MIT)\n';
+
+  const merged = mergeLicenses([first, second]);
+
+  expect(listLibraries(merged).map(({ name, version }) => `${name}@${version}`)).toEqual(['@scope/a@2.0.0', 'b@1.0.0', 'b@1.1.0']);
+  expect(merged).toContain('## b - 1.0.0 (MIT)\n\n## Terms\n\nFree.\n');
+});
+
+test('the audit lists the advisories that are not accepted, and fails if the registry did not answer', () => {
+  const via = ['one', 'two'].map((url) => ({ name: 'jose', range: '<7', severity: 'high', title: 'Bad', url }));
+
+  expect(listAdvisories(JSON.stringify({ vulnerabilities: { jose: { via } } }), { one: 'unused' })).toEqual(['jose <7 (high): Bad two']);
+  expect(() => listAdvisories('{"statusCode":503}')).toThrow('gave no report');
 });
 
 test('the GitHub workflows call only npm scripts that exist', () => {

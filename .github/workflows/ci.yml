@@ -6,45 +6,52 @@ on:
   schedule:
     - cron: '17 3 * * *'
   workflow_call:
+    inputs:
+      release:
+        description: Run the full mode with fixed seeds, and the audit.
+        type: boolean
+        required: true
 permissions:
   contents: read
 jobs:
   linux:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    # The full mode takes about two hours on two cores. Each step of .ci/run has its own limit.
+    timeout-minutes: 300
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           fetch-depth: 0 # The upgrade campaign starts from the last release tag.
+          persist-credentials: false
       # The oldest Node.js that the README's commands must work with. `npm ci` installs the version that the project uses.
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 20
-      - uses: actions/setup-go@v5
-        with:
-          go-version-file: test/compatibility/clients/go/go.mod
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with: { node-version: 20, package-manager-cache: false }
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with: { go-version-file: test/compatibility/clients/go/go.mod, cache: false }
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
       # Ubuntu has Chromium only as a snap, so the tests use the runner's Chrome.
       - run: sudo --preserve-env env "PATH=$PATH" CHROMIUM=/usr/bin/google-chrome bash .ci/run ${MODE:+"$MODE"}
         env:
-          MODE: ${{ (github.event_name == 'schedule' || github.ref_type == 'tag') && '--full' || '' }}
+          MODE: ${{ (github.event_name == 'schedule' || inputs.release) && '--full' || '' }}
+          # A release must not depend on the day. The scheduled run tries new seeds.
+          SEED: ${{ inputs.release && '1' || '' }}
 
   # .ci/run has no such step, so that it works without a Docker engine.
   docker:
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 24
-      - uses: actions/setup-go@v5
-        with:
-          go-version-file: test/compatibility/clients/go/go.mod
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with: { node-version: 24, package-manager-cache: false }
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with: { go-version-file: test/compatibility/clients/go/go.mod, cache: false }
       - run: sudo apt-get update && sudo apt-get install -y kcat
       - run: npm ci
       - run: npm run test:install -- --docker
       - run: npm run campaign docker
+        env: { SEED: '1' }
 
   portable:
     strategy:
@@ -54,9 +61,37 @@ jobs:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 24
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with: { node-version: 24, package-manager-cache: false }
       - run: npm ci
       - run: npm run test:portable
+        env: { SEED: '1' }
+
+  # The results of these two jobs change without a commit, so they do not run for each push.
+  audit:
+    if: github.event_name == 'schedule' || inputs.release
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with: { node-version: 24, package-manager-cache: false }
+      - run: npm ci
+      - run: npm run prepack
+      - run: node packaging/audit-bundle.ts
+
+  newest-node:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with: { node-version: latest, package-manager-cache: false }
+      - run: npm ci
+      # Vitest itself runs on the project's Node.js, which npx puts first on PATH.
+      - run: NEWEST_NODE="$(command -v node)" npx vitest run test/packaging/package/active-tricks.test.ts

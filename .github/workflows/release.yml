@@ -1,41 +1,61 @@
-# Publishes a release from a tag such as v1.2.3. "Release a version" in CONTRIBUTING.md lists the settings that it needs.
+# Publishes a release from a tag such as v1.2.3. A run that is started by hand is a dry run, which publishes nothing.
+# Only the last two jobs publish, and they build nothing. After a failure, choose "Re-run failed jobs": they skip what is published.
+# CONTRIBUTING.md lists the settings that this workflow needs. npm and PyPI trust it by the name of this file.
 name: Release
 on:
   push:
     tags: ['v*']
+  workflow_dispatch:
 permissions:
   contents: read
+defaults:
+  run:
+    shell: bash
 jobs:
   packages:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
-          node-version: 24
+          fetch-depth: 0 # The check compares with the last release tag.
+          persist-credentials: false
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with: { node-version: 24, package-manager-cache: false }
       - run: npm ci
-      - run: npm run release:check --silent -- "$GITHUB_REF_NAME" > notes.md
-      # npm accepts a provenance statement only if the package names the repository that built it.
+      - run: mkdir artifacts && npm run release:check --silent -- ${TAG:+"$TAG"} > artifacts/notes.md
+        env:
+          TAG: ${{ github.ref_type == 'tag' && github.ref_name || '' }}
+      # npm accepts trusted publishing only if the package names the repository that built it.
       - run: npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
-      - run: npm pack
-      - run: npm run wheel
-      - uses: actions/upload-artifact@v4
-        with:
-          name: packages
-          path: |
-            notes.md
-            *.tgz
-            python/dist/*.whl
-          if-no-files-found: error
+      - run: npm pack --pack-destination artifacts
+      - run: npm run wheel -- artifacts/wheel
+      - name: Start the npm package, and render its chart
+        working-directory: ${{ runner.temp }}
+        run: |
+          npm install --prefix . "$GITHUB_WORKSPACE"/artifacts/*.tgz
+          node_modules/.bin/kafka-lite-cluster up -- node_modules/.bin/kafka-lite-cluster topic create test
+          helm template kafka node_modules/kafka-lite-cluster/deploy/kubernetes | grep ' image: '
+      - run: pipx run twine check artifacts/wheel/*.whl
+      - name: Start the wheel
+        working-directory: ${{ runner.temp }}
+        run: |
+          python3 -m venv venv
+          venv/bin/pip install "$GITHUB_WORKSPACE"/artifacts/wheel/*.whl
+          venv/bin/kafka-lite-cluster up -- venv/bin/kafka-lite-cluster topic create test
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with: { name: packages, path: artifacts, if-no-files-found: error, overwrite: true }
 
   tests:
     needs: packages
     uses: ./.github/workflows/ci.yml
+    with:
+      release: true
 
   executables:
     needs: packages
     strategy:
+      fail-fast: false
       matrix:
         include:
           - { os: ubuntu-24.04, target: linux-x64 }
@@ -44,106 +64,98 @@ jobs:
           - { os: windows-2025, target: windows-x64, extension: .exe }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 20
-    defaults:
-      run:
-        shell: bash
     env:
       FILE: kafka-lite-cluster${{ matrix.extension }}
-      TARGET: ${{ matrix.target }}
+      ARCHIVE: kafka-lite-cluster-${{ matrix.target }}.tar.gz
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 24
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with: { node-version: 24, package-manager-cache: false }
       - run: npm ci
       - run: npm run executable
-      - run: '"./$FILE" up -- "./$FILE" topic create test'
-        working-directory: dist-executable
       # An archive keeps the permission to execute the file.
-      - run: tar -czf "kafka-lite-cluster-$TARGET.tar.gz" -C dist-executable "$FILE"
-      - uses: actions/upload-artifact@v4
-        with:
-          name: executable-${{ matrix.target }}
-          path: '*.tar.gz'
-          if-no-files-found: error
+      - run: tar -czf "$ARCHIVE" -C dist-executable "$FILE"
+      - name: Start the executable from its archive
+        run: |
+          mkdir unpacked && cd unpacked
+          tar -xzf "../$ARCHIVE"
+          "./$FILE" up -- "./$FILE" topic create test
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with: { name: 'executable-${{ matrix.target }}', path: '*.tar.gz', if-no-files-found: error, overwrite: true }
 
-  # The image comes first, because its build can still fail, and only an image can be replaced after it was published.
-  image:
-    needs: [tests, executables]
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    permissions:
-      contents: read
-      packages: write
+  images:
+    needs: packages
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { os: ubuntu-24.04, architecture: amd64 }
+          - { os: ubuntu-24.04-arm, architecture: arm64 }
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
+    env:
+      ARCHIVE: image-${{ matrix.architecture }}.tar
     steps:
-      - uses: actions/checkout@v4
-      - uses: docker/setup-qemu-action@v3
-      - uses: docker/setup-buildx-action@v3
-      - uses: docker/login-action@v3
-        with:
-          registry: ghcr.io
-          username: ${{ github.actor }}
-          password: ${{ github.token }}
-      - uses: docker/metadata-action@v5
-        id: metadata
-        with:
-          images: ghcr.io/${{ github.repository }}
-          tags: |
-            type=semver,pattern={{version}}
-            type=semver,pattern={{major}}.{{minor}}
-      - uses: docker/build-push-action@v6
-        with:
-          context: .
-          platforms: linux/amd64,linux/arm64
-          push: true
-          tags: ${{ steps.metadata.outputs.tags }}
-          labels: ${{ steps.metadata.outputs.labels }}
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with: { persist-credentials: false }
+      # The first label links the image to this repository, which lets later runs publish it.
+      - name: Build the image
+        run: |
+          docker build --tag candidate --provenance=false \
+            --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
+            --label "org.opencontainers.image.revision=$GITHUB_SHA" \
+            --label "org.opencontainers.image.version=$(jq -r .version package.json)" .
+          docker save --output "$ARCHIVE" candidate
+      - name: Start the image
+        run: |
+          docker run --detach --name broker --env KAFKA_LITE_INSECURE=true candidate
+          trap 'docker logs broker' EXIT
+          while [[ $(docker inspect --format '{{.State.Health.Status}}' broker) == starting ]]; do sleep 1; done
+          [[ $(docker inspect --format '{{.State.Health.Status}}' broker) == healthy ]]
+          docker exec broker kafka-lite-cluster topic create test
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with: { name: 'image-${{ matrix.architecture }}', path: 'image-*.tar', if-no-files-found: error, overwrite: true }
 
-  npm:
-    needs: image
+  publish:
+    needs: [tests, executables, images]
     runs-on: ubuntu-24.04
-    environment: release
+    timeout-minutes: 30
+    environment: ${{ github.event_name == 'push' && 'release' || '' }}
+    # Two releases at once could both take `latest`.
+    concurrency: publish-${{ github.event_name }}
     permissions:
-      id-token: write
+      contents: write # the GitHub release
+      id-token: write # npm
+      packages: write # the image
     steps:
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 24
-      - uses: actions/download-artifact@v4
-        with:
-          name: packages
-      # npm uses trusted publishing if the package allows it. That needs an existing package, so the first release needs the token.
-      - run: |
-          npm config set "$(npm config get registry | sed 's/^https://'):_authToken=\${NPM_TOKEN}"
-          npm publish ./*.tgz --provenance --access public
-        env:
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
-
-  pypi:
-    needs: image
-    runs-on: ubuntu-24.04
-    environment: release
-    permissions:
-      id-token: write
-    steps:
-      - uses: actions/download-artifact@v4
-        with:
-          name: packages
-      - uses: pypa/gh-action-pypi-publish@release/v1
-        with:
-          packages-dir: python/dist
-
-  github:
-    needs: [npm, pypi]
-    runs-on: ubuntu-24.04
-    permissions:
-      contents: write
-    steps:
-      - uses: actions/download-artifact@v4
-        with:
-          pattern: '{packages,executable-*}'
-          merge-multiple: true
-      - run: sha256sum -- *.tar.gz > SHA256SUMS
-      - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --notes-file notes.md ./*.tar.gz SHA256SUMS
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with: { persist-credentials: false }
+      # Trusted publishing needs npm 11.5.1, which comes with Node.js 24.5 and later. Set no registry-url: it configures a token.
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with: { node-version: 24, package-manager-cache: false }
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with: { pattern: '{packages,executable-*,image-*}', path: artifacts, merge-multiple: true }
+      - run: docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
         env:
           GH_TOKEN: ${{ github.token }}
+      - run: node packaging/publish-release.ts artifacts ${DRY_RUN:+--dry-run}
+        env:
+          GH_TOKEN: ${{ github.token }}
+          DRY_RUN: ${{ github.event_name != 'push' && 'yes' || '' }}
+
+  # A job of its own, so that this action gets no other permission.
+  pypi:
+    if: github.event_name == 'push'
+    needs: publish
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    environment: release
+    permissions:
+      id-token: write # PyPI
+    steps:
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with: { name: packages, path: artifacts }
+      # Pin this action to the hash of its newest release: see "Before the first release" in CONTRIBUTING.md.
+      - uses: pypa/gh-action-pypi-publish@release/v1
+        with: { packages-dir: artifacts/wheel, skip-existing: true }

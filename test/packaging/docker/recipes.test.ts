@@ -25,7 +25,7 @@ function startBroker(id: number, flags: readonly string[], environment: object):
 }
 
 test('the `docker run` of deployment.md starts a broker for clients on this machine', async () => {
-  const [, flags] = /^docker run (.*) kafka-lite-cluster$/.exec(recipesOf('docs/operating/deployment.md')[0]!)!;
+  const [, flags] = /^docker run (.*) \S*kafka-lite-cluster\S*$/.exec(recipesOf('docs/operating/deployment.md')[0]!)!;
 
   const broker = await Container.run({ flags: flags!.split(' ') });
 
@@ -48,7 +48,7 @@ test('brokers and clients in one Docker network need no advertised addresses', a
 test('the Compose file of migration.md creates its topic, and finds it in the volume after `docker compose down`', async () => {
   const folder = mkdtempDisposableSync(join(tmpdir(), 'kafka-lite-recipe-'));
   const file = join(folder.path, 'compose.yaml');
-  writeFileSync(file, recipesOf('docs/migration.md')[0]!.replaceAll('image: kafka-lite-cluster', `image: ${image}`));
+  writeFileSync(file, recipesOf('docs/migration.md')[0]!.replaceAll(/image: \S*kafka-lite-cluster\S*/g, `image: ${image}`));
   const project = new ComposeProject(file);
   onTestFinished(() => project.remove().finally(folder.remove));
   const [kafka, topics] = [project.container('kafka'), project.container('topics')];

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Program } from '#cli/testing.ts';
+import { testcontainersTag } from '../../../packaging/release-names.ts';
 import { cacheDirectory } from '../../compatibility/clients/installed.ts';
 import { docker, image, root, uniqueName } from './engine.ts';
 import { roundTrip } from './round-trip.ts';
@@ -25,7 +26,7 @@ test.each<{ module: string; language: keyof typeof programs; version?: string; a
   { module: 'Java', language: 'java', args: ['apache'] },
   { module: 'Java for Confluent, with a listener', language: 'java', args: ['confluent'] },
   { module: 'Go', language: 'go' },
-])('Testcontainers starts a broker that serves a record: $module', async ({ language, version = '8.0.0', args = [] }) => {
+])('Testcontainers starts a broker that serves a record: $module', async ({ language, version = testcontainersTag, args = [] }) => {
   if (!existsSync(installed(language))) throw new Error('not installed: Testcontainers. Run npm run test:install -- --docker.');
   const tag = `${uniqueName()}:${version}`;
   await docker('tag', image, tag);

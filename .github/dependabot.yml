@@ -1,0 +1,19 @@
+# Proposes updates. Users get a fix in a bundled library only with our next release. The cooldown gives others time to find a malicious version.
+version: 2
+updates:
+  - package-ecosystem: npm
+    directory: /
+    schedule: { interval: weekly }
+    cooldown: { default-days: 7 }
+    groups:
+      minor: { update-types: [minor, patch] }
+    # The project chooses its major version of Node.js by hand.
+    ignore:
+      - { dependency-name: node, update-types: ['version-update:semver-major'] }
+      - { dependency-name: '@types/node', update-types: ['version-update:semver-major'] }
+  - package-ecosystem: github-actions
+    directory: /
+    schedule: { interval: weekly }
+    cooldown: { default-days: 7 }
+    groups:
+      actions: { patterns: ['*'] }

@@ -1,0 +1,58 @@
+/**
+ * `node packaging/audit-bundle.ts` runs `npm audit` for the libraries in dist/, which `npm pack` builds. Users cannot do that, because
+ * the package lists no dependencies. An audit of this repository would mix them with the tools for development.
+ */
+import { spawnSync } from 'node:child_process';
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type Library, licenseFile, listLibraries } from './licenses.ts';
+
+/** Advisories that have no fix and do not affect this program: the reason, by the URL that the audit prints. */
+const acceptedAdvisories: Readonly<Record<string, string>> = {};
+
+/** Creates a package-lock.json with exactly these libraries. Each has its own path, because a library may be bundled in two versions. */
+export function lockFileOf(libraries: readonly Library[]): object {
+  const packages = Object.fromEntries(libraries.map((library, index) => [`node_modules/library-${index}`, library]));
+  const dependencies = Object.fromEntries(libraries.map(({ name, version }, index) => [`library-${index}`, `npm:${name}@${version}`]));
+  return { lockfileVersion: 3, packages: { '': { dependencies }, ...packages } };
+}
+
+interface Advisory {
+  readonly name: string;
+  readonly range: string;
+  readonly severity: string;
+  readonly title: string;
+  readonly url: string;
+}
+
+/**
+ * Describes each advisory in the output of `npm audit --json`, except the accepted ones.
+ * @throws Error if the output is no report, as when the registry did not answer
+ */
+export function listAdvisories(output: string, accepted = acceptedAdvisories): string[] {
+  const { vulnerabilities } = JSON.parse(output) as { vulnerabilities?: Record<string, { via: (Advisory | string)[] }> };
+  if (vulnerabilities === undefined) throw new Error(`npm audit gave no report. Run the audit again.\n${output}`);
+  return Object.values(vulnerabilities)
+    .flatMap(({ via }) => via.filter((cause) => typeof cause !== 'string'))
+    .filter(({ url }) => !(url in accepted))
+    .map(({ name, range, severity, title, url }) => `${name} ${range} (${severity}): ${title} ${url}`);
+}
+
+if (process.argv[1] === import.meta.filename) {
+  const read = (...path: string[]) => readFileSync(join(import.meta.dirname, '..', ...path), 'utf8');
+  const { optionalDependencies } = JSON.parse(read('package.json')) as { optionalDependencies: Record<string, string> };
+  const bundled = listLibraries(read('dist', licenseFile));
+  if (bundled.length === 0) throw new Error(`dist/${licenseFile} names no library. Adapt packaging/licenses.ts to its format.`);
+  // The image contains the optional dependencies.
+  const libraries = [...bundled, ...Object.entries(optionalDependencies).map(([name, version]) => ({ name, version }))];
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'kafka-lite-audit-'));
+  writeFileSync(join(folder.path, 'package-lock.json'), JSON.stringify(lockFileOf(libraries)));
+  const { stdout } = spawnSync('npm', ['audit', '--json'], { cwd: folder.path, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] });
+  const advisories = listAdvisories(stdout);
+  console.log([...advisories, `Advisories for the ${libraries.length} bundled libraries: ${advisories.length}.`].join('\n'));
+  if (advisories.length > 0) {
+    console.error('Update these libraries. If an advisory has no fix and does not affect us, accept it in packaging/audit-bundle.ts.');
+    process.exitCode = 1;
+  }
+}
