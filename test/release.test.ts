@@ -54,7 +54,8 @@ test('the release check refuses a chart that names the image of another owner', 
 
 test('the merged licenses name each version of a library once, and keep the headings inside a license', () => {
   const first = '# Licenses\n\n## b - 1.0.0 (MIT)\n\n## Terms\n\nFree.\n';
-  const second = '# Licenses\n\n## @scope/a - 2.0.0\n\n## b - 1.0.0 (MIT)\n\n## Terms\n\nFree.\n\n## b - 1.1.0 (MIT)\n';
+  const second =
+    '# Licenses\n\n## @scope/a - 2.0.0\n\n## b - 1.0.0 (MIT)\n\n## Terms\n\nFree.\n\n## b - 1.1.0 (MIT)\n\n## b-hooks - 0.0.0\n';
 
   const merged = mergeLicenses([first, second]);
 
