@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findLastRelease } from '../test/campaigns/upgrade/last-release.ts';
+import { checkAnnounced } from './announce-release.ts';
 import { listRemovedNames } from './removed-names.ts';
 
 /** The texts that name the version. */
@@ -52,7 +53,9 @@ if (process.argv[1] === import.meta.filename) {
   const { version } = JSON.parse(read('package.json')) as { version: string };
   try {
     const tag = process.argv[2];
-    console.log(releaseNotes(tag, { version, changelog: read('CHANGELOG.md'), chart: read('deploy/kubernetes/Chart.yaml') }));
+    const notes = releaseNotes(tag, { version, changelog: read('CHANGELOG.md'), chart: read('deploy/kubernetes/Chart.yaml') });
+    if (tag !== undefined) checkAnnounced(version);
+    console.log(notes);
     if (tag === undefined) console.error(`\nThe files agree on version ${version}. CONTRIBUTING.md lists the steps to release it.`);
     console.error(await describeRemovedNames(join(import.meta.dirname, '..')));
   } catch (error) {
