@@ -24,7 +24,7 @@ export {
   readableJson,
   valuesAt,
 } from './json-text.ts';
-export { ascending, chunksOf, formatBrokerIds, formatExamples, rotate, splitList } from './lists.ts';
+export { ascending, chunksOf, formatBrokerIds, rotate, splitList } from './lists.ts';
 export { type PositionSpec, parsePosition, positionSyntax } from './position.ts';
 export { parseProperties, parsePropertyValue } from './properties.ts';
 export {

@@ -11,11 +11,6 @@ export function formatBrokerIds(ids: readonly number[]): string {
   return ids.length === 1 ? `broker ${ids[0]}` : `brokers ${ids.slice(0, -1).join(', ')} and ${ids.at(-1)}`;
 }
 
-/** Lists the first three elements: "a, b, c, ...". */
-export function formatExamples(examples: readonly string[]): string {
-  return `${examples.slice(0, 3).join(', ')}${examples.length > 3 ? ', ...' : ''}`;
-}
-
 /** Compares two values for `sort`, in ascending order. Texts are compared by code units, so the order does not depend on the locale. */
 export function ascending<Value extends string | number>(a: Value, b: Value): number {
   return a < b ? -1 : a > b ? 1 : 0;

@@ -1,5 +1,5 @@
 import type { MetadataImage, PartitionImage } from '#metadata';
-import { formatExamples } from '#notation';
+import { listFirst } from '#notation';
 import { Backoff, backoffs, type Clock, ignoreError, type Logger, LogLimiter, Semaphore } from '#platform';
 import { KafkaError } from '#protocol';
 import {
@@ -76,7 +76,7 @@ export class RangeRepairs {
       segments.damagedRanges.map((range) => `${describeOffsets(range)} of ${name}`),
     );
     if (ranges.length === 0) return undefined;
-    return `${formatExamples(ranges)} are damaged, and not repaired yet. Start all brokers. If no copy is left, run "topic recover"`;
+    return `${listFirst(ranges, 3)} are damaged, and not repaired yet. Start all brokers. If no copy is left, run "topic recover"`;
   }
 
   /** Tries the repairs whose backoff has ended. Call it periodically. */

@@ -10,7 +10,7 @@ import {
   type ReportedLog,
   type TopicImage,
 } from '#metadata';
-import { formatExamples } from '#notation';
+import { listFirst } from '#notation';
 import { backoffMs, backoffs, type Clock, type Logger, LogLimiter, Semaphore, sleep, type Timer } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import type { AlterPartitionRequestInput, AlterPartitionResponse } from '#protocol/apis/alter-partition.ts';
@@ -197,7 +197,7 @@ export class ReplicaManager {
       followed.length === 0
         ? `${restart}see docs/operating/lost-disks.md`
         : `to set those of this broker aside, set unclean.leader.election.enable=true for ${followed[0]!.topic} until it is in sync`;
-    return `the leader lacks committed records of ${formatExamples(names)}, which another replica may have: ${advice}`;
+    return `the leader lacks committed records of ${listFirst(names, 3)}, which another replica may have: ${advice}`;
   }
 
   /** Describes the logs among which the controller must choose, because no replica is known to have all committed records. */
