@@ -2,25 +2,21 @@
  * The real timers and clocks of this process, even if a test has installed fake ones before or after this module was loaded. Brokers in a
  * test's process would otherwise stop. All of platform/ imports them from here, and packaging/bundle.ts makes bundled libraries do the same.
  */
-import { createHook } from 'node:async_hooks';
 import perfHooks from 'node:perf_hooks';
 import timers from 'node:timers';
-import timerPromises from 'node:timers/promises';
 import vm from 'node:vm';
-
-type Timers = Pick<typeof timers, 'setTimeout' | 'setInterval' | 'setImmediate' | 'clearTimeout' | 'clearInterval' | 'clearImmediate'>;
-type Callback = (...args: unknown[]) => void;
+import { createPromiseTimers, type Timers } from './promise-timers.ts';
+import { isNode } from './trick.ts';
 
 /** Jest runs each test file in its own context, and fakes only the globals of that context. */
 const mainGlobals = vm.runInThisContext('globalThis') as typeof globalThis;
 const mainProcess = mainGlobals.process;
 
 /** Vitest and node:test also replace the exports of node:timers. */
-const realTimers = (['setTimeout', 'setInterval', 'setImmediate', 'clearTimeout', 'clearInterval', 'clearImmediate'] as const).every(
-  (name) => timers[name].name === name,
-)
-  ? timers
-  : (rebuildTimers() ?? timers);
+const areReplaced = (['setTimeout', 'setInterval', 'setImmediate', 'clearTimeout', 'clearInterval', 'clearImmediate'] as const).some(
+  (name) => timers[name].name !== name,
+);
+const realTimers = isNode && areReplaced ? createPromiseTimers(() => performance.now()) : timers;
 
 export const { setTimeout, setInterval, setImmediate, clearTimeout, clearInterval, clearImmediate }: Timers = realTimers;
 export const queueMicrotask = originalOf(mainGlobals, 'queueMicrotask');
@@ -70,38 +66,4 @@ function isFake(value: object): boolean {
 function originalOf<Owner, Name extends keyof Owner & string>(owner: Owner, name: Name): Owner[Name] {
   const current = owner[name];
   return (current as { clock?: Record<string, Owner[Name]> }).clock?.[`_${name}`] ?? current;
-}
-
-/**
- * Builds the timer functions from Node's classes Timeout and Immediate, because node:test hides the originals. No library fakes the
- * prototype of `scheduler`, and its methods create one object of each class.
- * @returns undefined if the runtime has no such classes
- */
-function rebuildTimers(): Timers | undefined {
-  const classes: {
-    Timeout?: new (callback: Callback, delayMs: number, args: unknown[], repeats: boolean, hasRef: boolean) => NodeJS.Timeout;
-    Immediate?: new (callback: Callback, args: unknown[]) => NodeJS.Immediate;
-  } = {};
-  const { scheduler } = timerPromises;
-  const hook = createHook({ init: (_id, type, _trigger, resource) => void Object.assign(classes, { [type]: resource.constructor }) });
-  hook.enable();
-  const methods = Object.getPrototypeOf(scheduler) as Partial<typeof scheduler>;
-  void methods.wait?.call(scheduler, 1);
-  void methods.yield?.call(scheduler);
-  hook.disable();
-  const { Timeout, Immediate } = classes;
-  if (Timeout === undefined || Immediate === undefined) return undefined;
-  const start =
-    (repeats: boolean) =>
-    (callback: Callback, delayMs = 1, ...args: unknown[]) =>
-      new Timeout(callback, delayMs, args, repeats, true).refresh();
-  const clear = (timer?: Partial<Disposable>) => timer?.[Symbol.dispose]?.();
-  return {
-    setTimeout: start(false),
-    setInterval: start(true),
-    setImmediate: (callback: Callback, ...args: unknown[]) => new Immediate(callback, args),
-    clearTimeout: clear,
-    clearInterval: clear,
-    clearImmediate: clear,
-  } as Timers;
 }
