@@ -1,4 +1,5 @@
 // Load this file only with import(): a broker without TLS does not need these libraries.
+import { restoreReflect } from './stand-in-reflect.ts';
 import 'reflect-metadata';
 import type { webcrypto } from 'node:crypto';
 import {
@@ -21,6 +22,9 @@ import {
 import { isIpAddress } from '#platform';
 import { createKey, type KeyPair } from './keys.ts';
 import { brokerDistinguishedName, brokerUri, explainInvalidName } from './names.ts';
+
+// @peculiar/x509 needs reflect-metadata only while it loads.
+restoreReflect();
 
 /** The identity and public key in a broker certificate. */
 export interface CertificateRequest {
