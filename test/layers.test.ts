@@ -21,8 +21,13 @@ const layers = [
 ];
 /** The folders that each file directly in src/ may import. */
 const rootFiles: Record<string, string[]> = { 'main.ts': ['cli', 'platform'], 'index.ts': ['embed'] };
-/** Small files without imports. protocol/ needs them to describe long work, and to recognize errors. */
-const importedByAll = ['#platform/steps.ts', '#platform/built-in-types.ts', '#platform/node/wasm-code.ts'];
+/** Small files without imports. protocol/ needs them to describe long work, to recognize errors, and for its tricks. */
+const importedByAll = [
+  '#platform/steps.ts',
+  '#platform/built-in-types.ts',
+  '#platform/node/wasm-code.ts',
+  '#platform/node/tricks/trick.ts',
+];
 const storageLayers = 'format disk segment producers journal durability read recovery log cleaner repair directory'.split(' ');
 
 const root = join(import.meta.dirname, '..', 'src');

@@ -1,4 +1,5 @@
 import { createRequire } from 'node:module';
+import { Trick } from '#platform/node/tricks/trick.ts';
 import { wasmCrc32c } from './wasm.ts';
 
 type ChecksumFunction = (bytes: Uint8Array) => number;
@@ -23,12 +24,14 @@ export function crc32c(bytes: Uint8Array, from = 0, to = bytes.length): number {
   return loadCrc32c()(from === 0 && to === bytes.length ? bytes : bytes.subarray(from, to));
 }
 
+export const nativeCrc32c = new Trick(() => (loadNativeCrc32c() === undefined ? 'optional package not loaded' : undefined));
+
 /**
  * Loads the CRC-32C function for large inputs, which takes 10 to 20 ms. A broker calls this soon after it has started, so that the first
  * large batch is not delayed.
  */
 export function loadCrc32c(): ChecksumFunction {
-  nativeChecksum ??= loadNativeCrc32c() ?? wasmCrc32c;
+  nativeChecksum ??= nativeCrc32c.isActive ? loadNativeCrc32c()! : wasmCrc32c;
   return nativeChecksum;
 }
 

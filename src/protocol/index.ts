@@ -18,7 +18,8 @@ export { compress } from './compression/compressor.ts';
 export { Decompressor } from './compression/decompressor.ts';
 export { isTooLargeError, MalformedDataError } from './compression/failures.ts';
 export { type DecompressionAccount, type MemoryLease, maxLeaseBytes, withMemory } from './compression/memory.ts';
-export { crc32c, loadCrc32c } from './crc32c.ts';
+export { streamingZlib } from './compression/zlib.ts';
+export { crc32c, loadCrc32c, nativeCrc32c } from './crc32c.ts';
 export {
   asKafkaError,
   asSentence,

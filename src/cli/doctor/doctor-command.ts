@@ -17,6 +17,7 @@ import { abortCommandOf } from '../transaction/transactions.ts';
 import { portProblem } from '../up/free-ports.ts';
 import { openBrokerProbes } from './broker-probes.ts';
 import { diskFinding, nodeVersionFinding, portFinding } from './machine-findings.ts';
+import { tricksFinding } from './tricks-finding.ts';
 
 export interface DoctorFlags extends AdminFlags {
   data?: string;
@@ -27,7 +28,11 @@ export interface DoctorFlags extends AdminFlags {
 export async function runDoctor(flags: DoctorFlags): Promise<ExitCode> {
   const { disk } = nodePlatform();
   const port = parsePort('--port', flags.port);
-  const findings: Finding[] = [{ what: 'kafka-lite-cluster', level: 'ok', seen: programVersion() }, nodeVersionFinding(process.version)];
+  const findings: Finding[] = [
+    { what: 'kafka-lite-cluster', level: 'ok', seen: programVersion() },
+    nodeVersionFinding(process.version),
+    await tricksFinding(),
+  ];
   // When a cluster is checked, its brokers report the free space on their disks. So check a local disk only if --data is given.
   const directory = flags.data ?? (hasBootstrapServers(flags) ? undefined : runsInImage(process.env) ? defaultDataDirectory(disk) : '.');
   if (directory !== undefined) findings.push(diskFinding(directory, disk.freeBytes(closestExistingDirectory(disk, directory))));

@@ -56,7 +56,8 @@ export class BackgroundThread<Task, Result> {
 
   #launch(): RunningThread<Result> {
     // The options of this process may load other modules first, such as a test runner.
-    const worker = new Worker(this.#program, { eval: typeof this.#program === 'string', execArgv: [] });
+    // Pass the environment, because Jest gives each test file its own copy.
+    const worker = new Worker(this.#program, { eval: typeof this.#program === 'string', execArgv: [], env: process.env });
     const running: RunningThread<Result> = { worker, tasks: [], idleTimer: undefined };
     let failure = new Error('the background thread was stopped');
     worker.on('message', (result: Result) => {

@@ -40,7 +40,7 @@ export class Decompressor implements MemoryMeter {
     this.at = codec === 'none' ? from : 0;
     this.isComplete = codec === 'none';
     if (codec === 'none') return;
-    this.#output = new DecoderOutput(this);
+    this.#output = new DecoderOutput(this, maxBytes);
     this.#chunks = formats[codec].decompress(input.subarray(from), this.#output);
     memory.opened.add(this);
   }

@@ -39,13 +39,17 @@ let spareBuffer: Buffer | undefined;
 
 /** The memory of one decoder: the buffer for its chunks, and the earlier output that it keeps to resolve references. */
 export class DecoderOutput {
+  /** Size limit of all output. `Decompressor` enforces it, so only a decoder that cannot pause needs it. */
+  readonly maxBytes: number;
   readonly #memory: MemoryMeter;
   #buffer = noBytes;
   #windowBytes = minWindowBytes;
   #writtenBytes = 0;
   #chargedBytes = 0;
+  #reservedBytes = 0;
 
-  constructor(memory: MemoryMeter) {
+  constructor(memory: MemoryMeter, maxBytes: number) {
+    this.maxBytes = maxBytes;
     this.#memory = memory;
   }
 
@@ -68,6 +72,13 @@ export class DecoderOutput {
   /** Declares that the decoder keeps this much earlier output. A window uses memory only as it fills, so {@link count} charges it. */
   keepWindow(bytes: number): void {
     this.#windowBytes = Math.max(this.#windowBytes, bytes);
+  }
+
+  /** Charges memory that the decoder allocates itself. It replaces the memory of an earlier call. */
+  reserve(bytes: number): void {
+    if (bytes <= this.#reservedBytes) return;
+    this.#memory.add(bytes - this.#reservedBytes);
+    this.#reservedBytes = bytes;
   }
 
   count(chunk: Buffer): void {

@@ -3,6 +3,8 @@
 // Do not import zlib functions by name, because old Node versions lack some of them.
 // In such a version, an import by name would fail before the program can report that Node is too old.
 import zlib from 'node:zlib';
+import { Trick } from '#platform/node/tricks/trick.ts';
+import { decodeAtOnce, encodeAtOnce } from './at-once.ts';
 import { MalformedDataError } from './failures.ts';
 import { chunkBytes, type DecoderOutput, type Encoder, type Format, noBytes } from './format.ts';
 import type { MemoryLease } from './memory.ts';
@@ -25,9 +27,15 @@ const maxSmallLevel = 3;
 /** Memory of a zstd encoder for more than one block. */
 const zstdEncoderBytes = 12 * 1024 * 1024;
 
+/** The private members of zlib's streams, which {@link Engine} uses. Without them, each batch is coded in one call. */
+export const streamingZlib = new Trick(() =>
+  Engine.probe('gzip', zlib.gzipSync) && Engine.probe('zstd', zlib.zstdCompressSync) ? undefined : 'probe failed',
+);
+
 export const gzip: Format = {
   /** Accepts concatenated members, because zlib joins their content. */
   *decompress(bytes, output) {
+    if (!streamingZlib.isActive) return yield* decodeAtOnce('gzip', output, (limit) => zlib.gunzipSync(bytes, limit));
     const engine = Engine.decoder('gzip');
     try {
       for (let at = 0, isLast = false; !isLast; at += blockBytes) {
@@ -43,7 +51,9 @@ export const gzip: Format = {
   },
 
   createEncoder({ level }, memory) {
-    const stream = zlib.createGzip({ ...streamOptions, ...(level !== undefined && { level }) });
+    const options = level === undefined ? {} : { level };
+    if (!streamingZlib.isActive) return encodeAtOnce(blockBytes, chunkBytes, memory, (bytes) => zlib.gzipSync(bytes, options));
+    const stream = zlib.createGzip({ ...streamOptions, ...options });
     return createEncoder(new Engine('gzip', stream), zlib.constants.Z_FINISH, chunkBytes, memory);
   },
 };
@@ -70,6 +80,8 @@ export const zstd: Format = {
       ...(level !== undefined && { [ZSTD_c_compressionLevel]: level }),
       ...(level !== undefined && level > maxSmallLevel && { [ZSTD_c_windowLog]: 21, [ZSTD_c_hashLog]: 20, [ZSTD_c_chainLog]: 20 }),
     };
+    if (!streamingZlib.isActive)
+      return encodeAtOnce(blockBytes, zstdEncoderBytes, memory, (bytes) => zlib.zstdCompressSync(bytes, { params }));
     const stream = zlib.createZstdCompress({ ...streamOptions, params, pledgedSrcSize: inputBytes });
     return createEncoder(new Engine('zstd', stream), ZSTD_e_end, zstdEncoderBytes, memory);
   },
@@ -84,18 +96,22 @@ function* decompressZstdFrame(bytes: Buffer, start: number, output: DecoderOutpu
   const dictionaryIdBytes = (1 << (flags & 3)) >> 1;
   const contentSizeBytes = flags >> 6 > 0 ? 1 << (flags >> 6) : flags & singleSegment ? 1 : 0;
   let end = start + (flags & singleSegment ? 5 : 6) + dictionaryIdBytes + contentSizeBytes;
-  const engine = Engine.decoder('zstd');
+  const engine = streamingZlib.isActive ? Engine.decoder('zstd') : undefined;
   try {
     for (let from = start, isLast = false; !isLast; from = end) {
       const header = readUint(bytes, end, 3);
       isLast = (header & 1) === 1;
       end += 3 + (((header >> 1) & 3) === runLengthBlock ? 1 : header >> 3) + (isLast && flags & hasChecksum ? 4 : 0);
-      yield* engine.write(bytes.subarray(from, end), zlib.constants.ZSTD_e_continue, output.buffer(chunkBytes));
+      if (engine === undefined) yield noBytes;
+      else yield* engine.write(bytes.subarray(from, end), zlib.constants.ZSTD_e_continue, output.buffer(chunkBytes));
     }
-    engine.hasEnded = end <= bytes.length;
+    // The caller reports a truncated frame.
+    if (end > bytes.length) return end;
+    if (engine === undefined) yield* decodeAtOnce('zstd', output, (limit) => zlib.zstdDecompressSync(bytes.subarray(start, end), limit));
+    else engine.hasEnded = true;
     return end;
   } finally {
-    engine.close();
+    engine?.close();
   }
 }
 
@@ -156,6 +172,27 @@ class Engine {
     const spare = Engine.#spares[codec];
     Engine.#spares[codec] = undefined;
     return spare ?? new Engine(codec, codec === 'gzip' ? zlib.createGunzip(streamOptions) : zlib.createZstdDecompress(streamOptions));
+  }
+
+  /** Whether a decoder returns the right output in several pieces, and reports malformed input at once. May also throw. */
+  static probe(codec: 'gzip' | 'zstd', compress: (text: string) => Buffer): boolean {
+    const text = 'three pieces of output';
+    const decode = (input: Buffer): string => {
+      const engine = Engine.decoder(codec);
+      try {
+        // Limit the pieces, because a changed `_writeState` may never report the end.
+        return Array.from(engine.write(input, 0, Buffer.alloc(8)).take(text.length), String).join('');
+      } finally {
+        engine.close();
+      }
+    };
+    if (decode(compress(text)) !== text) return false;
+    try {
+      decode(Buffer.from(text));
+      return false;
+    } catch (error) {
+      return error instanceof MalformedDataError;
+    }
   }
 
   /** Yields the output for some input, as `Chunks`. Returns the number of input bytes that zlib has not used. */

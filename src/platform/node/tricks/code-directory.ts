@@ -1,20 +1,32 @@
 import { lstatSync, mkdirSync, realpathSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join, sep } from 'node:path';
+import { type Obstacle, Trick } from './trick.ts';
 
 const writableByOthers = 0o022;
 const accessibleByOthers = 0o077;
 /** In a directory with this bit, such as /tmp, only the owner of an entry can rename or delete it. */
 const stickyBit = 0o1000;
 
+const codeCache = new Trick();
+
+/** Returns the reason why this process keeps no compiled code. */
+export function checkCodeCache(): Obstacle | undefined {
+  return findDisablingVariable() ?? (openCodeDirectory('node') === undefined ? 'no private temporary directory' : undefined);
+}
+
+function findDisablingVariable(): Obstacle | undefined {
+  return codeCache.obstacle ?? (process.env['NODE_DISABLE_COMPILE_CACHE'] === undefined ? undefined : 'NODE_DISABLE_COMPILE_CACHE is set');
+}
+
 /**
  * Creates a directory for compiled code in the system's temporary directory. V8 runs such code without any check, so all caches of code
  * must get their directory here.
  * @returns a path without symbolic links. Undefined if another user could write to the directory or replace it, if it cannot be created,
- * or if NODE_DISABLE_COMPILE_CACHE is set
+ * or if an environment variable turns the cache off
  */
 export function openCodeDirectory(name: string): string | undefined {
-  if (process.env['NODE_DISABLE_COMPILE_CACHE'] !== undefined) return undefined;
+  if (findDisablingVariable() !== undefined) return undefined;
   const userId = process.getuid?.();
   try {
     const temporary = realpathSync.native(tmpdir());

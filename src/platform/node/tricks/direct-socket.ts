@@ -1,7 +1,8 @@
 /** Reads and writes a TCP socket without Node's streams, which take a tenth of the CPU time of a small request. */
+import { once } from 'node:events';
 import { writeSync } from 'node:fs';
-import type { Socket } from 'node:net';
-import { descriptorOf } from './libc.ts';
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { isNode, type Obstacle, Trick } from './trick.ts';
 
 /** The size of Node's own reads. */
 const readBytes = 64 * 1024;
@@ -9,8 +10,8 @@ const readBytes = 64 * 1024;
 const blockBytes = 8 * 1024;
 const maxSharedBytes = blockBytes / 4;
 
-/** Bun and Deno imitate some private fields of Node, but not their meaning. */
-const isNode = process.versions['bun'] === undefined && process.versions['deno'] === undefined;
+/** The functions below probe each socket, because the private fields exist only on an open one. */
+const directSockets = new Trick(() => (isNode && process.platform !== 'win32' ? undefined : 'not for this system'));
 
 let readBuffer: Buffer | undefined;
 let block = Buffer.alloc(0);
@@ -20,15 +21,16 @@ type PrivateSocket = Socket & Record<symbol, unknown> & { readonly _handle?: { u
 
 /**
  * Passes the next bytes to `onData` instead of the event `data`. This is the option `onread` of `net.connect`, which accepted sockets lack.
- * It cannot be undone. Does nothing if the socket or the runtime does not support it.
+ * It cannot be undone.
+ * @returns false if the socket or the runtime does not support it. The event `data` then continues
  */
-export function readDirectly(socket: Socket, onData: (bytes: Buffer) => void): void {
+export function readDirectly(socket: Socket, onData: (bytes: Buffer) => void): boolean {
   const fields = socket as PrivateSocket;
   const symbols = Object.getOwnPropertySymbols(socket);
   const [buffer, callback] = ['kBuffer', 'kBufferCb'].map((name) => symbols.find(({ description }) => description === name));
   // Bytes that the stream holds would arrive after later ones.
-  if (plainDescriptorOf(socket) === undefined || socket.readableLength > 0) return;
-  if (buffer === undefined || callback === undefined || fields._handle?.useUserBuffer === undefined) return;
+  if (plainDescriptorOf(socket) === undefined || socket.readableLength > 0) return false;
+  if (buffer === undefined || callback === undefined || fields._handle?.useUserBuffer === undefined) return false;
   const shared = (readBuffer ??= Buffer.allocUnsafeSlow(readBytes));
   fields[buffer] = shared;
   fields[callback] = (length: number) => {
@@ -37,6 +39,7 @@ export function readDirectly(socket: Socket, onData: (bytes: Buffer) => void): v
     return !socket.isPaused();
   };
   fields._handle.useUserBuffer(shared);
+  return true;
 }
 
 /**
@@ -55,7 +58,31 @@ export function writeDirectly(socket: Socket, bytes: Uint8Array): Uint8Array[] |
 
 /** Returns no descriptor for TLS, because a write to it would bypass the encryption. */
 export function plainDescriptorOf(socket: Socket): number | undefined {
-  return !isNode || socket.connecting || 'encrypted' in socket ? undefined : descriptorOf(socket);
+  return socket.connecting || 'encrypted' in socket ? undefined : descriptorOf(socket);
+}
+
+/** Returns the file descriptor of a socket, from a private field of Node. Undefined without the trick, and after the socket was closed. */
+export function descriptorOf(socket: (Socket | Server) & { readonly _handle?: { readonly fd?: number } | null }): number | undefined {
+  const descriptor = directSockets.isActive ? (socket._handle?.fd ?? -1) : -1;
+  return descriptor < 0 ? undefined : descriptor;
+}
+
+/** Returns the reason why this process cannot use sockets directly. Tries it with a connection on the loopback interface. */
+export async function checkDirectSockets(): Promise<Obstacle | undefined> {
+  if (!directSockets.isActive) return directSockets.obstacle;
+  const server = createServer((accepted) => accepted.destroy());
+  let socket: Socket | undefined;
+  try {
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
+    await once(socket, 'connect');
+    return readDirectly(socket, () => {}) ? undefined : 'probe failed';
+  } catch {
+    return 'probe failed';
+  } finally {
+    socket?.destroy();
+    server.close();
+  }
 }
 
 function copyOf(source: Buffer, length: number): Buffer {

@@ -1,4 +1,8 @@
+import { Trick } from './trick.ts';
+
+export const earlyFreeing = new Trick();
+
 /** Frees the memory of a buffer without waiting for the garbage collector. The buffer must not be in Node's shared pool. */
 export function freeMemory({ buffer }: Buffer): void {
-  (buffer as ArrayBuffer).transfer(0);
+  if (earlyFreeing.isActive) (buffer as ArrayBuffer).transfer(0);
 }

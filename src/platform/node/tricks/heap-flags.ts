@@ -1,5 +1,6 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { isNode, Trick } from './trick.ts';
 
 /**
  * The major versions of V8 that are known to have each flag. V8 cannot be asked for its flags, and prints an error for an unknown one. Add a
@@ -12,7 +13,14 @@ const versionsByFlag = {
   'optimize-for-size': [12, 13, 14],
   'incremental-marking-hard-trigger': [12, 13, 14],
   'concurrent-array-buffer-sweeping': [12, 13],
+  'expose-gc': [12, 13, 14],
 };
+const v8Version = Number.parseInt(process.versions.v8, 10);
+
+export const v8Flags = new Trick(() => {
+  if (!isNode) return 'not for this system';
+  return Object.values(versionsByFlag).flat().includes(v8Version) ? undefined : 'unlisted V8 version';
+});
 
 /** True if this process has so little memory that it spends CPU time to free buffers early. */
 export function hasSmallHeap(): boolean {
@@ -22,10 +30,9 @@ export function hasSmallHeap(): boolean {
 /** Growth of the old generation between two major collections under a heavy load. */
 export const fastGrowthPercent = 200;
 
-/** Sets a flag of V8 if this runtime has it. Bun and Deno report a version of V8, but do not take its flags. */
+/** Sets a flag of V8 if this runtime has it. Flags apply to all threads, so an embedded cluster must not leave one changed. */
 export function setV8Flag(name: keyof typeof versionsByFlag, value: number | boolean): void {
-  const { v8, bun, deno } = process.versions;
-  if (bun !== undefined || deno !== undefined || !versionsByFlag[name].includes(Number.parseInt(v8, 10))) return;
+  if (!v8Flags.isActive || !versionsByFlag[name].includes(v8Version)) return;
   setFlagsFromString(typeof value === 'number' ? `--${name}=${value}` : `--${value ? '' : 'no-'}${name}`);
 }
 
@@ -44,9 +51,20 @@ let collect: (() => void) | undefined;
 
 /** Collects all garbage of this thread now. Only for background threads, because it blocks for as long as the heap is large. */
 export function collectGarbage(): void {
-  if (collect === undefined) {
-    setFlagsFromString('--expose-gc');
-    collect = (runInNewContext('globalThis.gc') as (() => void) | undefined) ?? (() => {});
-  }
-  collect();
+  if (!v8Flags.isActive) return;
+  collect ??= findCollector() ?? borrowCollector();
+  collect?.();
+}
+
+/** V8 gives `gc` to the contexts that are created while the flag is on. The function still works afterwards. */
+function borrowCollector(): (() => void) | undefined {
+  setV8Flag('expose-gc', true);
+  const collector = findCollector();
+  // If it is missing, the host has set the flag through --expose-gc-as, or another thread has just reset it.
+  if (collector !== undefined) setV8Flag('expose-gc', false);
+  return collector;
+}
+
+function findCollector(): (() => void) | undefined {
+  return runInNewContext('globalThis.gc') as (() => void) | undefined;
 }

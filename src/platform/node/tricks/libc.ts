@@ -1,8 +1,8 @@
 import { fsyncSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import type { Server, Socket } from 'node:net';
 import { getSystemErrorName } from 'node:util';
 import { isMainThread } from 'node:worker_threads';
+import { type Obstacle, Trick } from './trick.ts';
 
 /** Functions of the C library that Node does not offer. */
 export interface Libc {
@@ -38,10 +38,19 @@ let libc: Libc | undefined;
 let isLoaded = false;
 let isExitGuarded = false;
 
-/** Returns the file descriptor of a socket, from a private field of Node. Undefined on Windows, and after the socket was closed. */
-export function descriptorOf(socket: (Socket | Server) & { readonly _handle?: { readonly fd?: number } | null }): number | undefined {
-  const descriptor = socket._handle?.fd ?? -1;
-  return descriptor < 0 ? undefined : descriptor;
+const koffiCalls = new Trick(() => {
+  if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch)) return 'not for this system';
+  try {
+    requireNativePackage();
+  } catch {
+    return 'optional package not loaded';
+  }
+  return undefined;
+});
+
+/** Returns the reason why this process cannot call the C library. */
+export function checkKoffi(): Obstacle | undefined {
+  return koffiCalls.obstacle ?? (loadLibc() === undefined ? 'probe failed' : undefined);
 }
 
 /** Loads the functions on first use, which takes a few milliseconds. Returns undefined if they are not supported on this platform. */
@@ -51,7 +60,7 @@ export function loadLibc(): Libc | undefined {
     try {
       libc = bindLibc();
     } catch {
-      // The optional package is not installed.
+      // The C library lacks one of the functions.
     }
   }
   return libc;
@@ -114,8 +123,9 @@ function bindLibc(): Libc | undefined {
  * Other platforms either have no `sendfile`, or one with other parameters.
  */
 export function requireKoffi(): Koffi | undefined {
+  if (!koffiCalls.isActive) return undefined;
   const koffi = requireNativePackage();
-  if (koffi !== undefined && isMainThread && !isExitGuarded) {
+  if (isMainThread && !isExitGuarded) {
     isExitGuarded = true;
     process.on('exit', (code) => {
       // Skip koffi's destructors if they would deadlock. They fsync stderr, and report a failure on stderr while they hold its lock.
@@ -135,9 +145,7 @@ function failsToSyncStderr(): boolean {
   }
 }
 
-function requireNativePackage(): Koffi | undefined {
-  if (process.platform !== 'linux') return undefined;
+function requireNativePackage(): Koffi {
   if (process.arch === 'x64') return createRequire(import.meta.url)('@koromix/koffi-linux-x64') as Koffi;
-  if (process.arch === 'arm64') return createRequire(import.meta.url)('@koromix/koffi-linux-arm64') as Koffi;
-  return undefined;
+  return createRequire(import.meta.url)('@koromix/koffi-linux-arm64') as Koffi;
 }

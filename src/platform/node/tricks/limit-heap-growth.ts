@@ -1,6 +1,6 @@
 import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics } from 'node:v8';
-import { fastGrowthPercent, setV8Flag } from './heap-flags.ts';
+import { fastGrowthPercent, setV8Flag, v8Flags } from './heap-flags.ts';
 import { clearTimeout, setTimeout } from './real-timers.ts';
 
 /** Garbage collections are rare if they are this far apart. */
@@ -17,6 +17,7 @@ const smallYoungBytes = 16 * 1024 * 1024;
  * that size under a light load, only later, and then saves almost nothing.
  */
 export function limitHeapGrowth(rareMs = defaultRareMs): void {
+  if (!v8Flags.isActive) return;
   let quietTimer: NodeJS.Timeout | undefined;
   let majorsInSeries = 0;
   let lastMinorAt = 0;

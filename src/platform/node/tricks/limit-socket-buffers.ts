@@ -1,6 +1,7 @@
 import type { Server } from 'node:net';
 import { containerMemoryBytes } from '../container-memory.ts';
-import { descriptorOf, requireKoffi } from './libc.ts';
+import { descriptorOf } from './direct-socket.ts';
+import { requireKoffi } from './libc.ts';
 
 /** Parameters of Linux's `setsockopt`. */
 const [socketLevel, sendBuffer, receiveBuffer] = [1, 7, 8];
@@ -22,6 +23,6 @@ export function limitSocketBuffers(server: Server): void {
     const bytes = Int32Array.of(limitBytes * bufferShare);
     for (const option of [sendBuffer, receiveBuffer]) setsockopt?.(descriptor, socketLevel, option, bytes, bytes.byteLength);
   } catch {
-    // The optional package is not installed.
+    // The C library has no setsockopt.
   }
 }

@@ -1,6 +1,6 @@
 import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
-import { setV8Flag } from './heap-flags.ts';
+import { setV8Flag, v8Flags } from './heap-flags.ts';
 import { setInterval } from './real-timers.ts';
 
 const defaultIntervalMs = 5000;
@@ -24,6 +24,7 @@ const minGrowthBytes = 16 * 1024 * 1024;
  * garbage all the time.
  */
 export function releaseIdleMemory(intervalMs = defaultIntervalMs): void {
+  if (!v8Flags.isActive) return;
   let cpu = process.cpuUsage();
   let isReleasing = false;
   let heapBytesAfterRelease = 0;

@@ -26,7 +26,7 @@ export function returnFreeMemory(intervalMs = defaultIntervalMs): void {
       trim ??= requireKoffi()?.load(null).func('malloc_trim', 'int', ['size_t']);
       trim?.(0);
     } catch {
-      // The optional package is not installed, or the C library has no malloc_trim.
+      // The C library has no malloc_trim.
       clearInterval(timer);
     }
   }, intervalMs).unref();

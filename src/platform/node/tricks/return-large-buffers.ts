@@ -23,6 +23,6 @@ export function returnLargeBuffers(): void {
     mallopt?.(mmapThreshold, thresholdBytes);
     mallopt?.(trimThreshold, 4 * thresholdBytes);
   } catch {
-    // The optional package is not installed, or the C library has no mallopt.
+    // The C library has no mallopt.
   }
 }
