@@ -38,6 +38,12 @@ describe('the single executable', { timeout: 200_000 }, () => {
     expect(existsSync(loadedFile)).toBe(false);
   });
 
+  test('KAFKA_LITE_NO_TRICKS turns off the tricks of the single executable', async () => {
+    const { stdout } = await run(executable, ['doctor'], { env: { ...env, KAFKA_LITE_NO_TRICKS: 'true' } });
+
+    expect(stdout).toMatch(/Speed tricks: [\w, -]+ off \(KAFKA_LITE_NO_TRICKS is set\)\n/);
+  });
+
   test('the single executable returns the same exit codes as the npm command', async () => {
     expect(await run(executable, ['--version'], { env })).toMatchObject({ code: 0, stderr: '' });
     expect(await run(executable, ['brokr'], { env })).toMatchObject({ code: 2, stderr: expect.stringContaining('Did you mean broker?') });

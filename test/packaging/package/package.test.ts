@@ -6,12 +6,14 @@ import { afterAll, beforeAll, describe, expect, inject, test } from 'vitest';
 import { parseConsoleBlock } from '../../support/console-block.ts';
 import { codeBlocksOf } from '../../support/pages.ts';
 import { run, runSuccessfully } from '../../support/processes.ts';
+import { installRuntime, userEnvironment } from './user-project.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 const folder = mkdtempSync(join(tmpdir(), 'kafka-lite-package-'));
 const tarball = inject('tarball');
 /** A directory in which only the tarball is installed. */
 const installed = join(folder, 'empty');
+let node20: string;
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -21,6 +23,7 @@ describe('installing the package that npm pack creates', { timeout: 300_000 }, (
     writeFileSync(join(installed, 'package.json'), '{"private":true,"type":"module"}');
     const flags = ['--ignore-scripts', '--no-audit', '--no-fund', '--omit=optional'];
     await runSuccessfully('npm', ['install', ...flags, tarball], { cwd: installed, timeoutMs: 200_000 });
+    node20 = await installRuntime('Node 20', folder);
   }, 400_000);
 
   test('the package has a valid package.json according to publint', async () => {
@@ -152,10 +155,8 @@ export const worker: QueueWorker = createClient('/').work('orders', pack, { conc
       const snippets = blocks.filter(({ language }) => language === 'ts');
       for (const { page, code } of snippets)
         writeFileSync(join(directory, page === 'README.md' ? 'readme.test.ts' : 'orders.test.ts'), code);
-      // Remove the variables of this test run, so that Vitest starts a separate one.
-      const env = { NODE_ENV: 'test', NO_COLOR: '1', VITEST: undefined, VITEST_POOL_ID: undefined, VITEST_WORKER_ID: undefined };
 
-      const printed = await type(runTests!.command, env);
+      const printed = await type(runTests!.command, userEnvironment);
 
       expect(snippets).toHaveLength(2);
       expect(printed).toContain(runTests!.prints.trim());
@@ -185,7 +186,7 @@ export const worker: QueueWorker = createClient('/').work('orders', pack, { conc
     'kafka-lite-cluster',
     'kafka-lite-cluster/node-test',
   ])('importing %s throws an error if the Node version is not supported', async (entry) => {
-    const ended = await run(inject('runtimes')['Node 20'], ['--input-type=module', '-e', `await import('${entry}')`], { cwd: installed });
+    const ended = await run(node20, ['--input-type=module', '-e', `await import('${entry}')`], { cwd: installed });
 
     expect([ended.code, ended.stderr]).toEqual([
       1,
@@ -196,7 +197,10 @@ export const worker: QueueWorker = createClient('/').work('orders', pack, { conc
   test('each release of Node has its own compiled code, because V8 would accept and misread the code of a similar release', async () => {
     const temporary = mkdtempSync(join(folder, 'temporary-'));
 
-    await runSuccessfully(process.execPath, ['-e', `import('kafka-lite-cluster')`], { cwd: installed, env: { TMPDIR: temporary } });
+    await runSuccessfully(process.execPath, ['-e', `import('kafka-lite-cluster')`], {
+      cwd: installed,
+      env: { TMPDIR: temporary, KAFKA_LITE_NO_TRICKS: undefined },
+    });
 
     const directories = readdirSync(join(temporary, `kafka-lite-cluster-code-${process.getuid!()}`));
     expect(directories).toEqual([expect.stringContaining(`-${process.versions.node}-`)]);

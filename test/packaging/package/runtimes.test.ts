@@ -5,26 +5,20 @@ import { afterAll, beforeAll, describe, expect, inject, test } from 'vitest';
 import { Program } from '#cli/testing.ts';
 import { freePorts } from '../../support/ports.ts';
 import { run, runSuccessfully } from '../../support/processes.ts';
-import { expectedResponses, runContract, withoutOwnNotices } from './contract.ts';
+import { withoutOwnNotices } from './contract.ts';
+import { checkCommands, checkEmbeddedClusters, userEnvironment as env, installRuntime, type Runtime } from './user-project.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 /** A user's project: the example for Jest, the files of programs/, and the package with its optional dependencies. */
 const project = mkdtempSync(join(tmpdir(), 'kafka-lite-runtimes-'));
 const inPackage = (name: string, file: string) => join(project, 'node_modules', name, file);
 const launcher = inPackage('kafka-lite-cluster', 'kafka-lite-cluster');
-/** Removes the variables of this test run, so that each runner starts a separate one. */
-const env = {
-  NO_COLOR: '1',
-  KAFKAJS_NO_PARTITIONER_WARNING: '1',
-  VITEST: undefined,
-  VITEST_POOL_ID: undefined,
-  VITEST_WORKER_ID: undefined,
-};
-
-type Runtime = keyof ReturnType<typeof inject<'runtimes'>>;
+const runtimes: readonly Runtime[] = ['Node 22', 'Node 24', 'Node 26', 'Bun', 'Deno'];
+const runtimesFolder = mkdtempSync(join(tmpdir(), 'kafka-lite-installed-runtimes-'));
+const programs = new Map<Runtime, string>();
 
 function commandOf(runtime: Runtime): [string, ...string[]] {
-  return [inject('runtimes')[runtime], ...(runtime === 'Deno' ? ['run', '--allow-all'] : [])];
+  return [programs.get(runtime)!, ...(runtime === 'Deno' ? ['run', '--allow-all'] : [])];
 }
 
 function runIn(runtime: Runtime, args: readonly string[], variables: NodeJS.ProcessEnv = {}) {
@@ -45,16 +39,19 @@ beforeAll(async () => {
   };
   Object.assign(manifest.devDependencies, added);
   writeFileSync(join(project, 'package.json'), JSON.stringify(manifest));
-  await runSuccessfully('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund'], { cwd: project, timeoutMs: 300_000 });
+  await Promise.all([
+    runSuccessfully('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund'], { cwd: project, timeoutMs: 300_000 }),
+    ...runtimes.map(async (runtime) => programs.set(runtime, await installRuntime(runtime, runtimesFolder))),
+  ]);
 }, 320_000);
 
-afterAll(() => rmSync(project, { recursive: true, force: true }));
+afterAll(() => {
+  for (const folder of [project, runtimesFolder]) rmSync(folder, { recursive: true, force: true });
+});
 
-describe.each<Runtime>(['Node 22', 'Node 24', 'Node 26', 'Bun', 'Deno'])('on %s', { timeout: 220_000 }, (runtime) => {
+describe.each(runtimes)('on %s', { timeout: 220_000 }, (runtime) => {
   test('up and the interactive clients return the documented responses, and print no warning', async () => {
-    const { port, responses } = await runContract([...commandOf(runtime), launcher], { cwd: mkdtempSync(join(project, 'data-')), env });
-
-    expect(responses).toEqual(expectedResponses(port));
+    await checkCommands({ runtime: commandOf(runtime), cwd: project, env });
   });
 
   test('a broker serves a client command and stops, and its stderr contains only its log', async () => {
@@ -77,12 +74,7 @@ describe.each<Runtime>(['Node 22', 'Node 24', 'Node 26', 'Bun', 'Deno'])('on %s'
   });
 
   test('embedded clusters serve kafkajs and HTTP, and let the process exit, with an empty stderr', async () => {
-    const read = { consumed: 'orders', found: ['over HTTP'], decompressed: ['gzip', 'snappy', 'lz4', 'zstd'], console: 200 };
-
-    const { code, stdout, stderr } = await runIn(runtime, ['embedded.mjs']);
-
-    expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
-    expect(JSON.parse(stdout)).toEqual({ memory: read, disk: read, tls: ['orders'] });
+    await checkEmbeddedClusters({ runtime: commandOf(runtime), cwd: project, env });
   });
 });
 
@@ -114,7 +106,7 @@ describe('test runners', { timeout: 220_000 }, () => {
     ['Vitest with jsdom', 'Node 24', [...vitest('vitest.mjs', 'threads'), '--environment=jsdom'], {}, /Tests +5 passed \(5\)/],
     ['node:test with fake timers and subtests', 'Node 24', nodeTest('timers.node.mjs', 'subtests.node.mjs'), {}, /# pass 8\n/],
     ['bun test with fake timers', 'Bun', ['test', './timers.bun.mjs'], {}, /\b1 pass/],
-    // The package then needs internals of Node, so all versions run this.
+    // The package then builds its own timers, so all versions run this.
     ...(['Node 22', 'Node 24', 'Node 26'] as const).map((runtime): [string, Runtime, string[], NodeJS.ProcessEnv, RegExp] => [
       'node:test with fake timers before the import',
       runtime,
