@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what the slow tests and the campaigns need: kcat, Chromium, Java, Prometheus and other programs (Debian), Apache Kafka's tools
 # and clients (Maven), and clients from PyPI, npm and Go. Everything but Debian's packages goes to .cache/. Exits with 1 if something is missing.
-# With --clients it installs only what the gate needs: Apache Kafka, kcat, and the clients for Java, Python and Go.
+# With --clients it installs only what the gate needs: Apache Kafka, kcat, Chromium, and the clients for Java, Python and Go.
 # With --docker it also installs Testcontainers, for `npm run campaign docker`.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
@@ -67,9 +67,6 @@ install_confluent_binding() {
 }
 
 install_java_and_python_clients() {
-  for program in kcat curl unzip; do debian_package "$program" "$program"; done
-  debian_package default-jdk-headless javac
-  debian_package maven mvn
   install_jars java "Apache Kafka's tools"
   if [ -f .cache/java/.installed ]; then
     javac -cp '.cache/java/*' -d .cache/java-programs java/*.java > .cache/javac.log 2>&1 || missing "programs for Apache Kafka's clients: need a JDK (see .cache/javac.log)"
@@ -86,7 +83,6 @@ install_go_clients() {
 
 install_debian_programs_and_jars() {
   for program in zsh fish; do debian_package "$program" "$program"; done
-  debian_package chromium "${CHROMIUM:-chromium}"
   [ "$(uname)" != Linux ] || debian_package iproute2 ip
   [ "$(uname)" != Linux ] || debian_package nftables nft
   [ "$(uname)" != Linux ] || debian_package tini tini
@@ -146,9 +142,13 @@ install_testcontainers() {
     missing 'Testcontainers for Go: see .cache/testcontainers/go.log'
 }
 
-# Run two functions at a time, because they mostly wait for downloads. Only one of them uses apt, which has a lock.
+# Run several functions at a time, because they mostly wait for downloads. Only the one in the foreground uses apt, which has a lock.
 install_go_clients &
-install_java_and_python_clients
+for program in kcat curl unzip; do debian_package "$program" "$program"; done
+debian_package default-jdk-headless javac
+debian_package maven mvn
+install_java_and_python_clients &
+debian_package chromium "${CHROMIUM:-chromium}" --no-install-recommends fonts-liberation
 wait
 if [ -z "${1:-}" ]; then
   install_conda_npm_and_go_programs &
