@@ -23,9 +23,9 @@ function writeDeclarations(directory: string): void {
   const complete = mkdtempSync(join(tmpdir(), 'kafka-lite-types-'));
   try {
     const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
-    execFileSync(process.execPath, [compiler, '--project', join(root, 'packaging', 'declarations.json'), '--outDir', complete], {
-      stdio: 'inherit',
-    });
+    // Skip the type check, because `npm run types` does it. It would take two thirds of the time.
+    const options = ['--project', join(root, 'packaging', 'declarations.json'), '--noCheck', '--outDir', complete];
+    execFileSync(process.execPath, [compiler, ...options], { stdio: 'inherit' });
     const { main: _, ...modules } = entryPoints;
     copyDeclarations(complete, Object.values(modules), directory);
     copyDeclarations(complete, [entryPoints.index, entryPoints.http], join(directory, 'commonjs'));
