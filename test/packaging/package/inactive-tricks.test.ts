@@ -48,7 +48,7 @@ describe('tricks', { timeout: 400_000 }, () => {
     expect(await describeTricks(setUp)).toMatch(/^warn +Speed tricks: zlib off \(probe failed\); [\w, -]+ on$/);
     // This also shows that the log of the test above would not stay empty.
     const used = [
-      'broker: sockets',
+      'doctor: sockets',
       'broker: code-cache',
       'broker: --heap-growing-percent=200',
       'library: zlib',
