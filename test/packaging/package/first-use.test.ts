@@ -15,7 +15,7 @@ const root = join(import.meta.dirname, '..', '..', '..');
 const project = mkdtempSync(join(tmpdir(), 'kafka-lite-first-use-'));
 const installed = join(project, 'node_modules', 'kafka-lite-cluster');
 const options = { cwd: project, env: userEnvironment, timeoutMs: 120_000 };
-const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { exports: object; bin: Record<string, string> };
+let manifest: { exports: object; bin: Record<string, string> };
 
 /** One export of each entry point, so that an entry cannot point to the file of another one. */
 const exportByEntry = {
@@ -33,6 +33,7 @@ const commonJsEntries = entries.slice(0, 2);
 beforeAll(async () => {
   mkdirSync(installed, { recursive: true });
   await runSuccessfully('tar', ['-xzf', inject('tarball'), '--strip-components=1'], { cwd: installed });
+  manifest = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8')) as typeof manifest;
   for (const name of ['vitest', 'kafkajs', '@types']) symlinkSync(join(root, 'node_modules', name), join(project, 'node_modules', name));
   writeFileSync(join(project, 'package.json'), '{"private":true,"type":"module"}');
 });
