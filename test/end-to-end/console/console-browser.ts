@@ -29,6 +29,7 @@ export class ConsoleBrowser implements AsyncDisposable {
     const context = await this.#browser.newContext({ viewport: { width: 1280, height: 800 }, ...options });
     const page = await context.newPage();
     page.setDefaultTimeout(10_000);
+    page.setDefaultNavigationTimeout(60_000);
     page.on('pageerror', (error) => this.errors.push(String(error)));
     page.on('console', (message) => {
       // Chromium also reports each response with an error status. The page shows those.

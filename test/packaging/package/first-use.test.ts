@@ -43,7 +43,10 @@ afterAll(() => rmSync(project, { recursive: true, force: true }));
 test("the README's test passes with the packed package", { timeout: 130_000 }, async () => {
   writeFileSync(join(project, 'readme.test.ts'), codeBlocksOf('README.md').find(({ language }) => language === 'ts')!.code);
 
-  const printed = await runSuccessfully(process.execPath, [join('node_modules', 'vitest', 'vitest.mjs'), 'run'], options);
+  // Vitest's default timeout of 5 s would depend on the machine's speed.
+  const args = [join('node_modules', 'vitest', 'vitest.mjs'), 'run', '--testTimeout=100000'];
+
+  const printed = await runSuccessfully(process.execPath, args, options);
 
   expect(printed).toMatch(/Tests +1 passed \(1\)/);
 });
