@@ -3,7 +3,7 @@ import { runTable } from './run-table.ts';
 import { clientNames, situations } from './situations.ts';
 
 const usage = `usage: npm run campaign lag -- [--only NAME,...] [--client NAME] [--verbose]
-Stages each situation of docs/operating/lag.md with each client on three brokers, and asks why the groups are behind.
+Stages each situation of situations.ts with each client on three brokers, and asks why the groups are behind.
 Then it kills the broker that coordinates most groups. It fails if an answer is wrong, or if fewer than nine of ten are right.
   --only NAME,...  stage only these situations: ${situations.map(({ name }) => name).join(', ')}
   --client NAME    use only the clients whose name starts like this: kafkajs, librdkafka or Java
