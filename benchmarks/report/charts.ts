@@ -52,7 +52,7 @@ export function chartPicture({ name, title, panels }: Chart, read: () => Results
 
 /** Draws one bar per subject. Each panel has its own scale, which starts at zero. */
 function drawPanel(x: number, y: number, { label, name, metric, limit }: Row, { cases }: Results, colours: Colours): string[] {
-  const fills = { ours: colours.accent, kafka: colours.other, floor: colours.line, bare: colours.line, disk: colours.line };
+  const fills = { ours: colours.accent, kafka: colours.other, floor: colours.line, bare: colours.line };
   const bars = (['ours', 'kafka', ...(limit === undefined ? [] : [limit])] as const)
     .map((subject) => ({ subject, values: valuesOf(cases[name], subject, metric) }))
     .filter(({ values }) => values.length > 0);

@@ -87,7 +87,7 @@ Three brokers inside a test process, which Apache Kafka does not offer: see [Kaf
 ${embedded('import', 'importMs')}
 ${embedded('first `startCluster({ brokers: 3 })` of a process', 'startMs')}
 ${embedded('second `startCluster({ brokers: 3 })`', 'startAgainMs')}
-${embedded('`reset()`', 'resetMs')}
+${embedded('`reset()` without topics or clients', 'resetMs')}
 ${embedded('memory of the idle process, Node.js included', 'residentMb')}
 
 ## Method

@@ -11,11 +11,10 @@ export const programNames = {
   kafka: 'Apache Kafka',
   floor: 'durable server',
   bare: 'bare server',
-  disk: 'disk',
 } as const;
 
 /** What a round measures in turn. `withoutFsync` is our broker with `flush.mode=os`, and `kafkaWithFsync` has `flush.messages=1`. */
-export type Subject = keyof typeof programNames | 'withoutFsync' | 'kafkaWithFsync';
+export type Subject = keyof typeof programNames | 'disk' | 'withoutFsync' | 'kafkaWithFsync';
 
 export type Metric = keyof LoadResult | 'p999Ms' | 'startMs' | 'residentMb' | 'waitMs' | 'importMs' | 'startAgainMs' | 'resetMs';
 export type Sample = Readonly<Partial<Record<Metric, number>>>;

@@ -8,7 +8,7 @@ export interface Row {
   readonly name: CaseName;
   readonly metric: Metric;
   /** What no broker can exceed in this case. */
-  readonly limit?: 'floor' | 'bare' | 'disk';
+  readonly limit?: 'floor' | 'bare';
   /** Default: Apache Kafka with its defaults. */
   readonly against?: 'kafkaWithFsync';
 }

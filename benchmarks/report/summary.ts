@@ -23,8 +23,8 @@ const shownRows = [
 const clearFactor = 1.2;
 
 /** The results of a comparison for us, in the order of the table. */
-const outcomes = ['win', 'tie', 'undecided', 'loss'] as const;
-type Outcome = (typeof outcomes)[number];
+const verdicts = { win: '**faster**', tie: 'about equal', undecided: 'undecided', loss: '**slower**' };
+type Outcome = keyof typeof verdicts;
 
 /** Replaces the comparison with Apache Kafka in the README. The numbers and the verdicts come from the results. */
 export function updateSummary(readme: string, results: Results): string {
@@ -37,7 +37,7 @@ export function updateSummary(readme: string, results: Results): string {
     '',
     '| | kafka-lite-cluster is | kafka-lite-cluster | Apache Kafka |',
     '|---|---|---|---|',
-    ...outcomes.flatMap((outcome) => table.filter((row) => row.outcome === outcome).map(({ text }) => text)),
+    ...Object.keys(verdicts).flatMap((outcome) => table.filter((row) => row.outcome === outcome).map(({ text }) => text)),
     '',
     '',
   ];
@@ -54,7 +54,7 @@ function summaryRow({ label, name, metric }: Row, { cases }: Results): { outcome
   const measured = outcomeOf(ratios, metric);
   // Only a loss counts against a Kafka that is still getting faster.
   const outcome = isWarmingUp && measured !== 'loss' ? 'undecided' : measured;
-  return [{ outcome, text: `| ${label} | ${verdictOf(outcome, metric)} | ${ours}${units[metric]} | ${kafka}${units[metric]}${note} |` }];
+  return [{ outcome, text: `| ${label} | ${verdicts[outcome]} | ${ours}${units[metric]} | ${kafka}${units[metric]}${note} |` }];
 }
 
 /** A program wins if it wins every round, or if the median ratio is far from 1. */
@@ -63,9 +63,4 @@ function outcomeOf(ratios: readonly number[], metric: Row['metric']): Outcome {
   const gains = ratios.map((ratio) => (isHigherBetter ? ratio : 1 / ratio));
   if (Math.min(...gains) > 1 || medianOf(gains) > clearFactor) return 'win';
   return Math.max(...gains) < 1 || medianOf(gains) < 1 / clearFactor ? 'loss' : 'tie';
-}
-
-function verdictOf(outcome: Outcome, metric: Row['metric']): string {
-  const [win, loss] = metric === 'residentMb' ? ['smaller', 'larger'] : ['faster', 'slower'];
-  return { win: `**${win}**`, tie: 'about equal', undecided: 'undecided', loss: `**${loss}**` }[outcome];
 }
