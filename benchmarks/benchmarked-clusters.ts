@@ -1,5 +1,4 @@
 import { type Address, NodeClock, NodeNetwork, silentLogger } from '#platform';
-import { TestAuthority } from '#platform/testing.ts';
 import { buildRecordBatch } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
@@ -7,7 +6,7 @@ import { produce } from '#protocol/apis/produce.ts';
 import { BrokerClient, type ClientSecurity } from '#transport';
 import { thirdParty } from '../test/compatibility/clients/installed.ts';
 import { BrokerProcesses } from '../test/support/broker-processes.ts';
-import { KafkaProcesses } from '../test/support/kafka-processes.ts';
+import { createTlsSettings, KafkaProcesses } from '../test/support/kafka-processes.ts';
 import { freePorts } from '../test/support/ports.ts';
 import { freshBundle } from './program.ts';
 
@@ -65,22 +64,6 @@ export async function startApacheKafkaWithTls(): Promise<BenchmarkedCluster> {
   const protocols = { 'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,BROKERS:SSL,PLAINTEXT:PLAINTEXT' };
   const kafka = await KafkaProcesses.start(1, { properties: { ...properties, ...protocols } });
   return Object.assign(await describeCluster('Apache Kafka', kafka, started), { tls: { port: kafka.portsOf(1).brokers, ca } });
-}
-
-/** Creates a certificate for CN=broker. `properties` has the lines for Apache Kafka, whose brokers then trust each other. */
-export async function createTlsSettings() {
-  const authority = await TestAuthority.create();
-  const { cert, key } = await authority.issue('CN=broker');
-  const properties = {
-    'ssl.keystore.type': 'PEM',
-    'ssl.keystore.certificate.chain': cert.replaceAll('\n', '\\n'),
-    'ssl.keystore.key': key.replaceAll('\n', '\\n'),
-    'ssl.truststore.type': 'PEM',
-    'ssl.truststore.certificates': authority.cert.replaceAll('\n', '\\n'),
-    // The certificate lacks the host names that the brokers use for each other.
-    'ssl.endpoint.identification.algorithm': '',
-  };
-  return { ca: authority.cert, cert, key, properties };
 }
 
 /** Waits for the first record. Stops the brokers if that fails, because the caller gets no object with which it could stop them. */

@@ -5,11 +5,11 @@ import { alterUserScramCredentials } from '#protocol/apis/alter-user-scram-crede
 import { createAcls } from '#protocol/apis/create-acls.ts';
 import { readClientCredentials } from '#security';
 import type { ClientSecurity } from '#transport';
-import { KafkaProcesses } from '../../test/support/kafka-processes.ts';
+import { createTlsSettings, KafkaProcesses } from '../../test/support/kafka-processes.ts';
 import { freePorts } from '../../test/support/ports.ts';
 import { brokerIds, SecureCluster, timeoutMs } from '../../test/support/secure-cluster.ts';
 import { until } from '../../test/support/until.ts';
-import { createTlsSettings, firstAddressOf, newClient } from '../benchmarked-clusters.ts';
+import { firstAddressOf, newClient } from '../benchmarked-clusters.ts';
 import { freshBundle } from '../program.ts';
 
 interface Login {

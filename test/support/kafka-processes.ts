@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { TestAuthority } from '#platform/testing.ts';
 import { thirdParty } from '../compatibility/clients/installed.ts';
 import type { Machine } from './namespaces.ts';
 import { freePorts } from './ports.ts';
@@ -228,4 +229,20 @@ export class KafkaProcesses {
 /** Host name of a broker. Each broker resolves the names of the others with its own hosts file. */
 function hostOf(id: number): string {
   return `broker-${id}.test`;
+}
+
+/** Creates a certificate for CN=broker. `properties` has the lines for Apache Kafka, whose brokers then trust each other. */
+export async function createTlsSettings() {
+  const authority = await TestAuthority.create();
+  const { cert, key } = await authority.issue('CN=broker');
+  const properties = {
+    'ssl.keystore.type': 'PEM',
+    'ssl.keystore.certificate.chain': cert.replaceAll('\n', '\\n'),
+    'ssl.keystore.key': key.replaceAll('\n', '\\n'),
+    'ssl.truststore.type': 'PEM',
+    'ssl.truststore.certificates': authority.cert.replaceAll('\n', '\\n'),
+    // The certificate lacks the host names that the brokers use for each other.
+    'ssl.endpoint.identification.algorithm': '',
+  };
+  return { ca: authority.cert, cert, key, properties };
 }

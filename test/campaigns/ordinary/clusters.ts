@@ -3,9 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { credentialsIn } from '#certificates';
 import { clientProperties } from '#certificates/client-settings.ts';
-import { TestAuthority } from '#platform/testing.ts';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
-import { KafkaProcesses } from '../../support/kafka-processes.ts';
+import { createTlsSettings, KafkaProcesses } from '../../support/kafka-processes.ts';
 import { LoadClients } from '../../support/load/clients.ts';
 import { freePorts } from '../../support/ports.ts';
 import { brokerIds, SecureCluster, timeoutMs } from '../../support/secure-cluster.ts';
@@ -80,17 +79,14 @@ async function startSecure({ count }: Layout, cleanup: AsyncDisposableStack): Pr
 }
 
 async function startKafka({ count, isSecure }: Layout, cleanup: AsyncDisposableStack): Promise<Brokers> {
-  const authority = await TestAuthority.create();
-  const { cert, key } = await authority.issue('CN=broker');
-  const security = { user: 'admin', password: 'admin-secret', ca: authority.cert };
+  const { ca, properties } = await createTlsSettings();
+  const security = { user: 'admin', password: 'admin-secret', ca };
   const secureListener = {
+    ...properties,
     // PLAINTEXT is only the name of the listener for clients.
     'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,BROKERS:PLAINTEXT,PLAINTEXT:SASL_SSL',
     'sasl.enabled.mechanisms': 'SCRAM-SHA-512',
     'listener.name.plaintext.scram-sha-512.sasl.jaas.config': 'org.apache.kafka.common.security.scram.ScramLoginModule required;',
-    'ssl.keystore.type': 'PEM',
-    'ssl.keystore.certificate.chain': cert.replaceAll('\n', '\\n'),
-    'ssl.keystore.key': key.replaceAll('\n', '\\n'),
   };
   const kafka = await KafkaProcesses.start(count, {
     startMs: 300_000,

@@ -5,8 +5,6 @@ import { pythonClients, runPythonTests, startPythonService } from './python/run.
 
 const allClients: readonly string[] = [...nodeClients, ...pythonClients];
 
-const findPythonClient = (name: string) => pythonClients.find((client) => client === name);
-
 /** Returns the clients of a command line, or all if it names none. @throws for an unknown name */
 export function chooseClients(names: readonly string[]): readonly string[] {
   const unknown = names.find((name) => !allClients.includes(name));
@@ -16,12 +14,10 @@ export function chooseClients(names: readonly string[]): readonly string[] {
 
 /** Runs a series with `useCluster` or the pytest fixture. @returns the milliseconds of each test @throws with the runner's output */
 export function runTests(series: TestSeries): Promise<number[]> {
-  const client = findPythonClient(series.client);
-  return client === undefined ? runNodeTests(series) : runPythonTests({ ...series, client });
+  return pythonClients.includes(series.client) ? runPythonTests(series) : runNodeTests(series);
 }
 
 /** Loads the service of a client, without starting it. */
 export function loadService(name: string, settings: ServiceSettings): Promise<LoadedService> {
-  const client = findPythonClient(name);
-  return client === undefined ? loadNodeService(name, settings) : startPythonService(client, settings);
+  return pythonClients.includes(name) ? startPythonService(name, settings) : loadNodeService(name, settings);
 }

@@ -5,31 +5,18 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { thirdParty } from '../../../compatibility/clients/installed.ts';
 import { collectOutput, runSuccessfully } from '../../../support/processes.ts';
+import type { ServiceSettings } from '../node/billing.ts';
+import type { TestSeries } from '../node/run.ts';
+import type { LoadedService } from '../node/services.ts';
 
-export const pythonClients = ['confluent-kafka', 'aiokafka', 'kafka-python'] as const;
-export type PythonClient = (typeof pythonClients)[number];
-
-/** An interpreter that has loaded its client. The service can start and stop many times. */
-export interface PythonService {
-  /** Resolves while the service is still connecting. */
-  start(): Promise<void>;
-  /** Resolves when the service has closed its clients. */
-  stop(): Promise<void>;
-  /** Stops the service if necessary, and ends the interpreter. */
-  close(): Promise<void>;
-}
+export const pythonClients = ['confluent-kafka', 'aiokafka', 'kafka-python'];
 
 /**
  * Runs `count` tests in a row with the pytest fixture.
  * @returns the milliseconds of each test, including its reset
  * @throws with the output of pytest
  */
-export async function runPythonTests(options: {
-  readonly client: PythonClient;
-  readonly start: 'once' | 'per test';
-  readonly brokers: number;
-  readonly count: number;
-}): Promise<number[]> {
+export async function runPythonTests(options: TestSeries): Promise<number[]> {
   const plugins = ['-p', 'checkout', '-p', 'no:cacheprovider', '--disable-plugin-autoload'];
   const settings = ['-o', `kafka_brokers=${options.brokers}`, '-o', 'kafka_topics=orders invoices'];
   const output = await runSuccessfully(findPython(), ['-B', '-m', 'pytest', '-qsx', '--tb=short', ...plugins, ...settings], {
@@ -42,11 +29,8 @@ export async function runPythonTests(options: {
   return durations;
 }
 
-/** Starts an interpreter for the service, but not yet the service. */
-export async function startPythonService(
-  client: PythonClient,
-  { bootstrap, group, input, output }: Readonly<Record<'bootstrap' | 'group' | 'input' | 'output', string>>,
-): Promise<PythonService> {
+/** Starts an interpreter for the service. Its `start` resolves while the service is still connecting. */
+export async function startPythonService(client: string, { bootstrap, group, input, output }: ServiceSettings): Promise<LoadedService> {
   const child = spawn(findPython(), ['-B', 'service.py', client, bootstrap, group, input, output], { cwd: import.meta.dirname });
   const closed = once(child, 'close');
   const errors = collectOutput(child, 'stderr');
