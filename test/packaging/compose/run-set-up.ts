@@ -96,6 +96,8 @@ export class RunningSetUp {
       `hostname ${names.at(-1)}`,
       `mount -t overlay overlay -o lowerdir=/,upperdir=${upper},workdir=${work} ${root}`,
       ...Array.from(shared, (path) => `mount --rbind -o X-mount.mkdir ${path} ${root}${path}`),
+      // As in Docker, each container has its own /dev/shm. Its first broker claims the files of the health check there.
+      `mount -t tmpfs shm ${root}/dev/shm`,
       ...volumes.map((path) => `mount --bind ${this.volume(service, path)} ${root}${path}`),
       `exec chroot ${root} env -i "$@"`,
     ].join('\n');
