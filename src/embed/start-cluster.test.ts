@@ -215,3 +215,14 @@ test('a cluster starts with harmless settings of Apache Kafka in its options and
 
   await expect(cluster.deleteTopics('orders')).rejects.toMatchObject({ errorName: 'TOPIC_DELETION_DISABLED' });
 });
+
+test('a broker that fails before it listens releases its port, so a second attempt works', async () => {
+  const first = await startCluster();
+  const [port] = first.ports as [number];
+  await first.close();
+
+  await expect(startCluster({ port, config: { 'num.partitions': 'x' } })).rejects.toMatchObject({ code: 'INVALID_CONFIG' });
+
+  await using second = await startCluster({ port });
+  expect(second.ports).toEqual([port]);
+});

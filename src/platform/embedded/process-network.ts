@@ -124,7 +124,7 @@ export class ProcessNetwork implements Network {
     for (const connection of [...this.#connections.keys()]) connection.kill();
     for (const socket of this.#sockets) socket.destroy();
     this.#accepted = [];
-    await Promise.all(listeners.map((listener) => listener.close()));
+    await Promise.all([...listeners.map((listener) => listener.close()), this.#options.port?.close()]);
   }
 
   #isCut(dialled: Address | undefined): boolean {
@@ -179,9 +179,10 @@ export class ReservedPort {
     return this.#listener;
   }
 
-  /** Releases the port of a broker that has not started to listen. */
+  /** Releases the port of a broker that has not started to listen. Otherwise the listener of `open` owns the port. */
   async close(): Promise<void> {
-    for (const connection of this.#waiting ?? []) connection.destroy();
+    if (this.#waiting === undefined) return;
+    for (const connection of this.#waiting.splice(0)) connection.destroy();
     await this.#listener.close();
   }
 }
