@@ -10,6 +10,7 @@ const dataFormat = 1;
 /** This version cannot read a data directory, and has not changed it. A retry does not help. */
 export class UnknownFormatError extends InvalidInputError {
   override readonly name = 'UnknownFormatError';
+  readonly code = 'UNKNOWN_FORMAT';
 }
 
 /** A directory without the file has format 1, as those of Apache Kafka do. @throws UnknownFormatError, DiskError */

@@ -2,6 +2,7 @@ import { KafkaError } from '#protocol';
 
 /** A data directory cannot be opened. The message contains its path, the reason, and how to fix the problem. */
 export class LogDirectoryError extends Error {
+  readonly code = 'UNUSABLE_DIRECTORY';
   readonly path: string;
 
   constructor(path: string, message: string, options?: ErrorOptions) {
