@@ -155,7 +155,7 @@ if [ -z "${1:-}" ]; then
   install_debian_programs_and_jars
   wait
 fi
-[ "${1:-}" = --clients ] || install_testcontainers
+[ "${1:-}" != --docker ] || install_testcontainers
 
 if [ -s .cache/missing ]; then
   echo 'not installed:'
