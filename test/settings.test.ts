@@ -13,6 +13,7 @@ const code = globSync('src/**/*.ts', { cwd: root })
   .filter((path) => !path.endsWith('.test.ts') && (!definitionFiles.test(path) || path.endsWith('effective-configs.ts')))
   .map((path) => readFileSync(join(root, path), 'utf8'))
   .join('\n');
+const quotedNames = new Set(code.match(/(?<=')[\w.-]+(?=')/g));
 
 /**
  * Broker settings that limit group settings. group-limits.ts composes the names of these settings, so the source code does not contain the
@@ -29,7 +30,7 @@ const removeGroupType = (name: string) => name.replace(/^(consumer|share|streams
 const isRead = ({ name }: { name: string }) =>
   limits.has(name) ||
   (name === bucketOwnershipConfig && code.includes('bucketOwnershipConfig')) ||
-  code.includes(`'${name}'`) ||
+  quotedNames.has(name) ||
   (removeGroupType(name) !== name && code.includes(`}.${removeGroupType(name)}\``)) ||
   (removeThrottledRole(name) !== name && code.includes(`}${removeThrottledRole(name)}\``));
 
