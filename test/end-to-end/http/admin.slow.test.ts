@@ -47,7 +47,8 @@ describe('cluster and brokers', () => {
         { id: 1, fenced: false },
         { id: 2, fenced: false },
       ],
-      quorum: { voters: [{ lag: expect.any(Number) }, { lag: expect.any(Number) }], observers: [] },
+      // Of two brokers, only one votes.
+      quorum: { voters: [{ lag: expect.any(Number) }], observers: [{ lag: expect.any(Number) }] },
     });
   });
 
