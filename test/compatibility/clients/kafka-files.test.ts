@@ -5,6 +5,7 @@ import { buildRecordBatch, type Codec } from '#protocol';
 import { checkFiles } from '../../campaigns/crash/check-files.ts';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
+import { runSuccessfully } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 import { thirdParty } from './installed.ts';
 import { KafkaTools } from './kafka-tools.ts';
@@ -62,10 +63,11 @@ describe.runIf(thirdParty.kafkaTools !== undefined)('reading the files of our br
     expect(problems.every((problem) => problem.startsWith(log) || problem.startsWith(log.replace('.log', '')))).toBe(true);
   });
 
-  test("Kafka's metadata shell finds the ACLs, SCRAM credentials and quotas in our metadata snapshots", { timeout: 60_000 }, async () => {
+  test("Kafka's metadata image gets the ACLs, SCRAM credentials and quotas from our metadata snapshots", { timeout: 60_000 }, async () => {
     const snapshot = metadataSnapshotsOf(cluster).at(-1)!;
 
-    const output = await tools.succeed('metadataShell', ['--snapshot', snapshot, 'find', '/image']);
+    const program = join(import.meta.dirname, 'java', 'MetadataPaths.java');
+    const output = await runSuccessfully('java', ['-XX:TieredStopAtLevel=1', '-cp', `${thirdParty.kafkaTools}/*`, program, snapshot]);
 
     const found = output.split('\n').filter((line) => /^\/image\/(acls|scram|clientQuotas)\/.*\/./.test(line));
     expect(found.toSorted()).toEqual([
@@ -104,12 +106,14 @@ async function writeSecurityMetadata(cluster: BrokerProcesses, tools: KafkaTools
   await run('acls', '--add --allow-principal User:alice --operation Read --topic written');
   await run('configs', '--alter --user alice --add-config SCRAM-SHA-256=[password=secret]');
   await run('configs', '--alter --user alice --client app --add-config producer_byte_rate=1000');
-  const before = metadataSnapshotsOf(cluster);
   const client = new KafkaClient(cluster.bootstrap);
   for (const name of ['a', 'b']) expect(await client.createTopic(name, 20)).toBe('NONE');
   client.close();
-  // A broker writes its snapshot after the response.
-  await until(() => metadataSnapshotsOf(cluster).at(-1) !== before.at(-1));
+  // A broker writes its snapshot after the response, and the next one to appear may have begun before the quota.
+  await until(() => {
+    const snapshot = metadataSnapshotsOf(cluster).at(-1);
+    return snapshot !== undefined && readFileSync(snapshot).includes('producer_byte_rate');
+  });
 }
 
 /** Returns the sorted paths of the metadata snapshots of broker 1. */

@@ -25,7 +25,6 @@ export const mainClasses = {
   delegationTokens: 'org.apache.kafka.tools.DelegationTokenCommand',
   clientMetrics: 'org.apache.kafka.tools.ClientMetricsCommand',
   dumpLog: 'org.apache.kafka.tools.DumpLogSegments',
-  metadataShell: 'org.apache.kafka.shell.MetadataShell',
   verifiableProducer: 'org.apache.kafka.tools.VerifiableProducer',
   replicaVerification: 'org.apache.kafka.tools.ReplicaVerificationTool',
 } as const;
