@@ -120,3 +120,7 @@ test('a restarted new voter is elected within 10 s by a voter that has missed th
     expect(cluster.leader!.core.epoch).toBeGreaterThan(500);
   }
 });
+
+test("R15: a removed voter does not pass an attacker's epoch on to a follower that restarts", () => {
+  expect(simulateSeed(1776).failure).toBeUndefined();
+});

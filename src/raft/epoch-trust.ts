@@ -109,12 +109,14 @@ export class EpochTrust {
   }
 
   #isFromKnownAddress(response: RaftResponse & ResponseBase, from: Address): boolean {
-    const { formation, voters } = this.#context;
+    const { election, formation, voters } = this.#context;
+    if (voters.latest.some(({ address }) => isSameAddress(address, from))) return true;
     // The previous voter set has the address of a leader that has just removed itself.
-    if ([...voters.latest, ...voters.previous].some(({ address }) => isSameAddress(address, from))) return true;
-    if (!formation.addresses.some((address) => isSameAddress(address, from))) return false;
-    // A broker in `--peers` may be an observer in a later epoch than the voters. It is a stranger, unless it is a voter that has moved or
-    // it names the leader.
+    const wasVoter = voters.previous.some(({ address }) => isSameAddress(address, from));
+    if (wasVoter && response.epoch <= election.epoch) return true;
+    if (!wasVoter && !formation.addresses.some((address) => isSameAddress(address, from))) return false;
+    // A removed voter or a broker in `--peers` may be an observer in a later epoch than the voters. It is a stranger, unless it is a voter
+    // that has moved or it names the leader.
     const isRequestedVoter = response.type === 'vote' && response.error !== 'INVALID_VOTER_KEY';
     return isRequestedVoter || response.leaderId >= 0 || this.#isStrangersTurn;
   }
