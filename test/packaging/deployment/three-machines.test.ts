@@ -18,6 +18,7 @@ const healthCheck = `$ export KAFKA_BOOTSTRAP_SERVERS=10.0.0.1:9092,10.0.0.2:909
 $ kafka-lite-cluster doctor
 ok    kafka-lite-cluster: 0.1.0
 ok    Node: v24.21.0
+ok    Speed tricks: zlib, sockets, koffi, crc32, v8-flags, code-cache, early-free on
 ok    Broker 1: reachable at 10.0.0.1:9092
 ok    Broker 2: reachable at 10.0.0.2:9092
 ok    Broker 3: reachable at 10.0.0.3:9092

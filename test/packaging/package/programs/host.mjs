@@ -25,8 +25,8 @@ await fetch('data:,');
 const before = describeProcess();
 
 const { startCluster } = await import('kafka-lite-cluster');
-const configs = { 'max.message.bytes': 20_000_000 };
-const cluster = await startCluster({ storage: 'disk', topics: { orders: { configs } }, timeout: 120_000 });
+const config = { 'max.message.bytes': 20_000_000 };
+const cluster = await startCluster({ storage: 'disk', topics: { orders: { config } }, timeout: 120_000 });
 // After the search of so large a batch, the search thread collects its garbage. It has done so when the second search ends.
 await cluster.produce('orders', '.'.repeat(9_000_000));
 for (const text of ['first', 'second'])
