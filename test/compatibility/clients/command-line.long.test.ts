@@ -141,7 +141,8 @@ describe.runIf(thirdParty.kafkaTools !== undefined).each(clusters)(
     });
 
     test("our CLI reads the records and configs that Kafka's tools write, and Kafka's tools read those that our CLI writes", async () => {
-      await succeed('topic', 'create', 'records', '--partitions=2');
+      // Retention would delete these records from 1970, and Kafka's consumer would wait for them forever.
+      await succeed('topic', 'create', 'records', '--partitions=2', '--config', 'retention.ms=-1');
       const lines = [
         {
           partition: 0,
