@@ -76,12 +76,13 @@ export class BrokerProcesses {
   /**
    * Starts all brokers, and waits until each of them is ready and a voter of the metadata quorum. Two of three brokers can form the quorum
    * before the third broker becomes a voter. If a test killed one of the two voters at that time, the quorum would lose its majority.
+   * A cluster of two brokers has only one voter.
    */
   static async start(count: number, options: BrokerProcessOptions = {}): Promise<BrokerProcesses> {
     const cluster = await BrokerProcesses.prepare(count, options);
     try {
       for (const { id } of cluster.#members) cluster.startBroker(id);
-      await cluster.waitUntilReady(cluster.ids, 60_000, (health) => health.votes);
+      await cluster.waitUntilReady(cluster.ids, 60_000, ({ votes }) => votes || count === 2);
       return cluster;
     } catch (error) {
       await cluster.stop().catch(() => {});
