@@ -1,4 +1,5 @@
 import { keepProcessAlive, type Platform, type UserError } from '#platform';
+import { ownFiles } from '#storage/format/own-files.ts';
 import { findDataDirectory } from './data-directory.ts';
 import type { EnvironmentSettings } from './environment.ts';
 import { type BrokerStart, readContainerSettings } from './settings.ts';
@@ -42,7 +43,7 @@ async function joinOthers(
   if (member === undefined) return undefined;
   // The metadata log of a cluster names its voters, so a restart needs neither ZooKeeper nor all brokers.
   const hasCluster =
-    !start.isInMemory && disk.stat(`${start.directory ?? findDataDirectory(disk, start.environment)}/peers.json`) !== undefined;
+    !start.isInMemory && disk.stat(`${start.directory ?? findDataDirectory(disk, start.environment)}/${ownFiles.peers}`) !== undefined;
   const peers = await presence.findPeers(member.count, hasCluster ? zooKeeperTimeoutMs : peersTimeoutMs);
   if (!hasCluster && peers.length + 1 < member.count) return undefined;
   const environment = { ...start.environment, KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: [member.address, ...peers].join() };

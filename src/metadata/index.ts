@@ -20,7 +20,7 @@ export {
 } from './configs/goals.ts';
 export { ignoredConfigs } from './configs/kafka-only-configs.ts';
 export { isMissingInKafka } from './configs/missing-in-kafka.ts';
-export { type CheckedName, type ConfigName, type ConfigTexts, readConfig } from './configs/read.ts';
+export { type CheckedName, type ConfigName, type ConfigTexts, hasAuthorizer, readConfig } from './configs/read.ts';
 export { isManagedByRegistry, managedByRegistry } from './configs/registry-topic.ts';
 export { schemaConfigs } from './configs/schema-configs.ts';
 export { type PartValidation, readSchemaValidation, type SchemaValidation } from './configs/schema-validation.ts';

@@ -1,5 +1,5 @@
 import { type Cluster, readMetadata } from '#client';
-import { configResourceCodes, readConfig } from '#metadata';
+import { configResourceCodes, hasAuthorizer, readConfig } from '#metadata';
 import { splitList } from '#notation';
 import { KafkaError } from '#protocol';
 import { describeConfigs } from '#protocol/apis/describe-configs.ts';
@@ -21,7 +21,7 @@ export async function readAuthorizerSettings(cluster: Cluster): Promise<Authoriz
   const settings = new Map(configs.map(({ name, value }) => [name, value]));
   const superUsers = settings.get('super.users');
   return {
-    isEnabled: readConfig('broker', settings, 'authorizer.class.name') !== '',
+    isEnabled: hasAuthorizer(settings),
     // Apache Kafka returns null, because it does not know whether the setting is a secret.
     superUsers: superUsers === null ? undefined : new Set(splitList(superUsers, ';')),
     allowsWithoutAcls: readConfig('broker', settings, 'allow.everyone.if.no.acl.found'),

@@ -1,6 +1,6 @@
 import { succeedOwner } from '#broker/restore/index.ts';
 import { Bucket } from '#bucket';
-import { EffectiveConfigs, emptyImage } from '#metadata';
+import { readConfig } from '#metadata';
 import { LogLimiter, type Platform } from '#platform';
 import { type BucketFlags, openBucket } from '../common/bucket-flags.ts';
 import { printNotice } from '../print.ts';
@@ -35,7 +35,7 @@ export async function takeOverBucket(flags: BucketFlags, newBrokers: NewBrokers,
       bucket,
       targets,
       signal,
-      idleIntervalMs: new EffectiveConfigs({ nodeId: -1, properties }).broker(emptyImage, 'bucket.idle.interval.ms'),
+      idleIntervalMs: readConfig('broker', properties, 'bucket.idle.interval.ms'),
       check: ({ head }) => void (head?.isSecure && requireSameSecurity(`The backup in ${location}`, security)),
       onWait(reason) {
         server!.reason = reason;

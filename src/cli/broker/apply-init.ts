@@ -1,7 +1,7 @@
 import { type Broker, rolesOf } from '#broker';
 import { isRetriableFailure } from '#client';
 import { applyDescription, type Description, explainUnusedAccess, InitError } from '#init';
-import { readConfig } from '#metadata';
+import { hasAuthorizer } from '#metadata';
 import { backoffMs, backoffs, type Platform, sleep } from '#platform';
 import { printNotice } from '../print.ts';
 import { toCliError } from './load-init.ts';
@@ -28,7 +28,7 @@ export async function applyInit(broker: Broker, { clock, random }: Platform, run
     // All brokers of `up` would print the same warnings.
     if (!isStopping() && (!settings.isSupervised || settings.id === 1)) printNotice(`warning: ${message}`);
   };
-  const checksAcls = readConfig('broker', settings.properties, 'authorizer.class.name') !== '';
+  const checksAcls = hasAuthorizer(settings.properties);
   const unused = explainUnusedAccess(description, { checksPasswords: hasSecureListener(settings), checksAcls }, 'Add --secure');
   for (const message of [...description.notes, ...unused]) warn(message);
   const credentials = () => cluster.metadata.scramCredentials;

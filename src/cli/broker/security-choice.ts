@@ -1,3 +1,4 @@
+import { hasAuthorizer } from '#metadata';
 import { type Disk, isLoopback } from '#platform';
 import { hideSecret, quoteForShell } from '#platform/command-line.ts';
 import { ownFiles } from '#storage/format/own-files.ts';
@@ -51,7 +52,7 @@ export function requireSecurityChoice(settings: ListenerSettings, { insecure = f
 
 /** Whether clients need TLS, a login or ACLs. A restore point stores the same fact. */
 export function isSecureBroker(settings: ListenerSettings): boolean {
-  return hasSecureListener(settings) || Boolean(settings.properties?.get('authorizer.class.name')?.trim());
+  return hasSecureListener(settings) || hasAuthorizer(settings.properties);
 }
 
 /** Calls {@link requireSameSecurity} if a restore has written one of these data directories. */
@@ -76,9 +77,7 @@ export function warnAboutOpenListeners(settings: BrokerSettings): string[] {
   const listeners = [{ name: settings.listenerName, hosts: settings.hosts }, ...settings.moreListeners];
   const open = listeners.filter(({ name, hosts }) => !isSecure(name, settings) && !hosts.every(isLoopback)).map(({ name }) => name);
   if (open.length === 0) return [];
-  const rights = settings.properties.get('authorizer.class.name')?.trim()
-    ? 'has the rights of User:ANONYMOUS'
-    : 'can read, write and delete all data';
+  const rights = hasAuthorizer(settings.properties) ? 'has the rights of User:ANONYMOUS' : 'can read, write and delete all data';
   return [`no login is needed on ${open.join(', ')}. Everyone who can reach these ports ${rights}.`];
 }
 

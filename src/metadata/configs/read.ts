@@ -63,3 +63,8 @@ export function readConfig<Resource extends keyof ConfigValues, Name extends key
   const definition = tables[resource].get(name)!;
   return readOwnConfig(resource, texts, name) ?? (readValue(definition, definition.default) as ConfigValues[Resource][Name]);
 }
+
+/** Whether the settings of a broker name an authorizer, so that ACLs take effect. */
+export function hasAuthorizer(texts: ReadonlyMap<string, string | null> | undefined): boolean {
+  return readConfig('broker', texts, 'authorizer.class.name') !== '';
+}
