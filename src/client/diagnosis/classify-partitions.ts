@@ -39,7 +39,7 @@ export function classifyPartitions(group: GroupFacts, late: readonly LatePartiti
   const positions = new Map(group.offsets.map((position) => [nameOf(position), position]));
   const byTopic = Map.groupBy(all, ({ topic }) => topic);
   const inputs = new Map([...byTopic].map(([topic, each]) => [topic, sum(each.map(inputOf))]));
-  const committers = new Set(all.flatMap((facts) => (hasJustCommitted(facts) ? [facts.owner?.memberId] : [])));
+  const busy = new Set(all.flatMap((facts) => (keepsOwnerBusy(facts) ? [facts.owner?.memberId] : [])));
   const active = new Set(
     all.flatMap(({ commits, unchangedMs, owner }) => (commits.length > 0 && unchangedMs < awayAfterMs ? [owner?.memberId] : [])),
   );
@@ -51,7 +51,7 @@ export function classifyPartitions(group: GroupFacts, late: readonly LatePartiti
     const others = byTopic.get(facts.topic)!.length - 1;
     const share = inputOf(facts) / inputs.get(facts.topic)!;
     const hotShare = others > 0 && share > 0.5 && share >= (3 * (1 - share)) / others ? share : undefined;
-    const found = classify(group, facts, position, committers.has(facts.owner?.memberId));
+    const found = classify(group, facts, position, busy.has(facts.owner?.memberId));
     if (found === undefined || (hasEqualSpeeds(found) && !lateNames.has(nameOf(facts)))) return [];
     const isLeftOut = found.cause === 'slow-or-hung' && active.has(facts.owner?.memberId);
     const isHot = found.cause === 'slow' && hotShare !== undefined && group.type !== 'share';
@@ -63,18 +63,13 @@ export function classifyPartitions(group: GroupFacts, late: readonly LatePartiti
 
 type Class = Pick<PartitionState, 'cause' | 'consumed' | 'produced'>;
 
-function classify(
-  group: GroupFacts,
-  facts: PartitionFacts,
-  position: GroupPosition | undefined,
-  commitsOthers: boolean,
-): Class | undefined {
+function classify(group: GroupFacts, facts: PartitionFacts, position: GroupPosition | undefined, isOwnerBusy: boolean): Class | undefined {
   if (!facts.isSubscribed) return group.members === 0 ? undefined : { cause: 'not-subscribed' };
   if (facts.unassignedMs >= 0) return undefined;
   // The facts are up to one sample old. In a share group, one long job holds back the start offset.
   const isAtRest = group.type !== 'share' && (!facts.isCommitted || facts.offset === position?.currentOffset);
   if (isAtRest && keepsRestarting(facts)) return { cause: 'stuck' };
-  const limitMs = Math.max(commitsOthers ? minSingleStallMs : minStallMs, ...facts.commits.map(({ busyMs }) => 2 * busyMs));
+  const limitMs = Math.max(isOwnerBusy ? minSingleStallMs : minStallMs, ...facts.commits.map(({ busyMs }) => 2 * busyMs));
   if (isAtRest && facts.owner?.isPresent && facts.ownedMs >= limitMs - sampleIntervalMs / 2) return { cause: causeOfStall(facts) };
   const isRead = group.members !== 0 || group.history?.readsWithoutMembers;
   if (!isRead || (position?.lagMs ?? normalLagMs) < normalLagMs) return undefined;
@@ -126,6 +121,11 @@ function inputOf({ inputs }: PartitionFacts): number {
 /** Whether the offset has moved within {@link minStallMs}, with more to read. */
 export function hasJustCommitted({ commits, waitingMs }: PartitionFacts): boolean {
   return commits.length > 0 && waitingMs >= 0 && waitingMs < minStallMs - sampleIntervalMs;
+}
+
+/** A record that has arrived since the previous sample does not count, because a sample can also catch an idle consumer with one. */
+function keepsOwnerBusy(facts: PartitionFacts): boolean {
+  return hasJustCommitted(facts) && facts.ends.some(({ offset, ageMs }) => ageMs > 0 && offset > facts.offset);
 }
 
 function sum(values: readonly number[]): number {

@@ -13,5 +13,5 @@ test('the broker names the true cause of lag in each situation with kafkajs, and
     log: (line) => lines.push(line),
   });
 
-  expect(problems, [...lines, ...table].join('\n')).toEqual([]);
+  expect(problems, [...problems, ...lines, ...table].join('\n')).toEqual([]);
 });
