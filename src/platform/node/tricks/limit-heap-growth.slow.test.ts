@@ -2,8 +2,12 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 
-/** Keeps 30 MB of objects, and replaces them bit by bit. @returns the largest size of each generation in the second half, in MiB */
-async function largestHeap(rareMs: number): Promise<{ young: number; old: number }> {
+/**
+ * Keeps 30 MB of objects, and replaces them bit by bit.
+ * @returns the sizes in the second half, in MiB: the largest of the old generation, and the median of the young one, which exceeds its
+ * capacity while a major collection waits for a busy thread
+ */
+async function heapSizes(rareMs: number): Promise<{ young: number; old: number }> {
   const program = `
     import { getHeapSpaceStatistics } from 'node:v8';
     import { setHeapFlags } from '${new URL('heap-flags.ts', import.meta.url).href}';
@@ -12,22 +16,22 @@ async function largestHeap(rareMs: number): Promise<{ young: number; old: number
     limitHeapGrowth({ major: ${rareMs}, minor: ${rareMs} });
     const sizeOf = (name) => getHeapSpaceStatistics().find(({ space_name }) => space_name === name).space_size / 2 ** 20;
     const kept = [];
-    const largest = { young: 0, old: 0 };
+    const [young, old] = [[], []];
     for (let round = 0; round < 1200; round++) {
       kept[round % 100] = JSON.parse(JSON.stringify(Array.from({ length: 7500 }, (_, i) => ({ i }))));
       await new Promise((resolve) => setTimeout(resolve, 1));
       if (round < 600) continue;
-      largest.young = Math.max(largest.young, sizeOf('new_space'));
-      largest.old = Math.max(largest.old, sizeOf('old_space'));
+      young.push(sizeOf('new_space'));
+      old.push(sizeOf('old_space'));
     }
-    console.log(JSON.stringify(largest));
+    console.log(JSON.stringify({ young: young.sort((a, b) => a - b)[young.length / 2], old: Math.max(...old) }));
   `;
   const { stdout } = await promisify(execFile)(process.execPath, ['--max-semi-space-size=32', '--input-type=module', '--eval', program]);
   return JSON.parse(stdout);
 }
 
 test('the heap stays small if garbage collections are rare, and grows if they are frequent', async () => {
-  const [rare, frequent] = await Promise.all([largestHeap(0), largestHeap(600_000)]);
+  const [rare, frequent] = await Promise.all([heapSizes(0), heapSizes(600_000)]);
 
   expect(rare.young).toBeLessThanOrEqual(16);
   expect(frequent.young).toBeGreaterThan(32);

@@ -58,12 +58,16 @@ test('a pause of a few seconds does not discard optimized code', async () => {
     import { releaseIdleMemory } from '${new URL('release-idle-memory.ts', import.meta.url).href}';
     releaseIdleMemory(300);
     const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+    const idle = () => { Array.from({ length: 10_000 }, (_, i) => ({ i })); return sleep(100); };
     class Batch { constructor(size) { this.size = size; this.records = size >> 4; } }
     const countRecords = (batch) => batch.size + batch.records;
     const isOptimized = () => (%GetOptimizationStatus(countRecords) & 16) !== 0;
     let garbage = Array.from({ length: 1_000_000 }, (_, i) => ({ i }));
     garbage = undefined;
-    await sleep(1500);
+    // V8 only collects garbage while the process allocates. The first release must be over before the load begins.
+    const before = process.memoryUsage().heapTotal;
+    while (process.memoryUsage().heapTotal > before / 2) await idle();
+    await idle();
     let sum = 0;
     while (!isOptimized()) {
       for (let i = 0; i < 100_000; i++) sum += countRecords(new Batch(i));
@@ -71,7 +75,7 @@ test('a pause of a few seconds does not discard optimized code', async () => {
     }
     garbage = Array.from({ length: 1_000_000 }, (_, i) => ({ i }));
     garbage = undefined;
-    for (let i = 0; i < 15; i++) { Array.from({ length: 10_000 }, (_, i) => ({ i })); await sleep(100); }
+    for (let i = 0; i < 25; i++) await idle();
     console.log(isOptimized());
   `;
   const flags = ['--allow-natives-syntax', '--input-type=module', '--eval', program];
