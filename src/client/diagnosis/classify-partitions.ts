@@ -8,7 +8,7 @@ import type { LatePartition } from './late-partitions.ts';
 export const normalLagMs = 10_000;
 /** A partition stalls after this time without a commit, or after twice its usual time between commits. */
 export const minStallMs = 30_000;
-/** A busy consumer reads its partitions in turns. So one of them may rest longer, as long as it commits others. */
+/** A busy consumer reads its partitions in turns. So one of them may wait longer while it works through a backlog in another. */
 const minSingleStallMs = 120_000;
 const minRestarts = 3;
 /** Kubernetes waits up to five minutes before it restarts a container again. */
@@ -123,7 +123,7 @@ export function hasJustCommitted({ commits, waitingMs }: PartitionFacts): boolea
   return commits.length > 0 && waitingMs >= 0 && waitingMs < minStallMs - sampleIntervalMs;
 }
 
-/** A record that has arrived since the previous sample does not count, because a sample can also catch an idle consumer with one. */
+/** Whether the owner is working through a backlog here. Records newer than the previous sample do not count: they may be in flight. */
 function keepsOwnerBusy(facts: PartitionFacts): boolean {
   return hasJustCommitted(facts) && facts.ends.some(({ offset, ageMs }) => ageMs > 0 && offset > facts.offset);
 }

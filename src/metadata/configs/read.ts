@@ -64,7 +64,7 @@ export function readConfig<Resource extends keyof ConfigValues, Name extends key
   return readOwnConfig(resource, texts, name) ?? (readValue(definition, definition.default) as ConfigValues[Resource][Name]);
 }
 
-/** Whether the settings of a broker name an authorizer, so that ACLs take effect. */
+/** Whether `authorizer.class.name` is set. Without it, a broker does not enforce ACLs. */
 export function hasAuthorizer(texts: ReadonlyMap<string, string | null> | undefined): boolean {
   return readConfig('broker', texts, 'authorizer.class.name') !== '';
 }

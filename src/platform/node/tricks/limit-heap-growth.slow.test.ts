@@ -3,9 +3,9 @@ import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 
 /**
- * Keeps 30 MB of objects, and replaces them bit by bit.
- * @returns the sizes in the second half, in MiB: the largest of the old generation, and the median of the young one, which exceeds its
- * capacity while a major collection waits for a busy thread
+ * Runs a process that keeps 30 MB of live objects and gradually replaces them.
+ * The young generation briefly exceeds its capacity on a busy machine, so its peak is not a reliable measure.
+ * @returns the median size of the young generation and the peak size of the old generation in the second half of the run, in MiB
  */
 async function heapSizes(rareMs: number): Promise<{ young: number; old: number }> {
   const program = `

@@ -64,7 +64,7 @@ test('a pause of a few seconds does not discard optimized code', async () => {
     const isOptimized = () => (%GetOptimizationStatus(countRecords) & 16) !== 0;
     let garbage = Array.from({ length: 1_000_000 }, (_, i) => ({ i }));
     garbage = undefined;
-    // V8 only collects garbage while the process allocates. The first release must be over before the load begins.
+    // Wait for the first release before starting the load. Keep allocating, because allocations trigger the collection.
     const before = process.memoryUsage().heapTotal;
     while (process.memoryUsage().heapTotal > before / 2) await idle();
     await idle();
