@@ -98,10 +98,10 @@ export class Broker {
     let parts: BrokerParts | undefined;
     try {
       parts = await openBrokerParts(options, {
-        onRequest: (frame, connection) =>
+        onRequest: (frame, connection, hold) =>
           broker === undefined
-            ? opened.promise.then((ready) => ready.#dispatcher.dispatch(frame, connection))
-            : broker.#dispatcher.dispatch(frame, connection),
+            ? opened.promise.then((ready) => ready.#dispatcher.dispatch(frame, connection, hold))
+            : broker.#dispatcher.dispatch(frame, connection, hold),
         onHttp: (socket) => {
           opened.promise.then(
             (ready) => (ready.#http === undefined ? socket.destroy() : ready.#http.handle(socket)),
@@ -309,6 +309,7 @@ export class Broker {
       ...shared,
       handlers: features.handlers,
       clientProblems: problems,
+      inputLimits: settings.memory.largestRequest,
       image,
       isController,
       isFormed: () => raft.isFormed,

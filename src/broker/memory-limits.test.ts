@@ -50,3 +50,15 @@ test('the log cleaner gets at most an eighth of the memory', () => {
 
   expect(readCleanerSettings(configs, emptyImage, readMemoryLimits(configs, 256 * MiB)).dedupeBufferBytes).toBe(32 * MiB);
 });
+
+test.each([
+  { mebibytes: 128, maxBytes: 5 * MiB, maxElements: 5_000 },
+  { mebibytes: 192, maxBytes: 11_184_810, maxElements: 10_666 },
+  { mebibytes: 512, maxBytes: 64 * MiB, maxElements: 64_000 },
+  { mebibytes: 728, maxBytes: 100 * MiB, maxElements: 100_000 },
+  { mebibytes: 1024, maxBytes: 100 * MiB, maxElements: 100_000 },
+])('with $mebibytes MiB, a request may have $maxBytes bytes and $maxElements elements', ({ mebibytes, ...expected }) => {
+  const configs = configsWith({ 'queued.max.request.bytes': String(MiB) });
+
+  expect(readMemoryLimits(configs, mebibytes * MiB).largestRequest).toMatchObject(expected);
+});

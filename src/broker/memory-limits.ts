@@ -1,5 +1,6 @@
 import { type EffectiveConfigs, emptyImage } from '#metadata';
 import { minBrokerMemoryBytes, resolveBrokerMemory } from '#platform';
+import { type InputLimits, maxInputLimits } from '#protocol';
 
 const MiB = 1024 * 1024;
 /** Assumed memory if the platform does not report the available memory, as in the simulator. */
@@ -15,11 +16,23 @@ const maxSchemaBytes = 256 * MiB;
 const maxTieredCacheBytes = 128 * MiB;
 const maxSessionPartitions = 100_000;
 const maxProducers = 1_000_000;
+/** The maximum of socket.request.max.bytes. */
+const maxFrameBytes = 100 * MiB;
+/** Memory above `idleBytes` for each byte of the largest request. Several users may send one, and the log copies its records. */
+const memoryPerFrameByte = 6;
+/** Even the smallest broker accepts this part of the largest request: 5 MiB, and 5,000 list elements. */
+const minRequestScale = 1 / 20;
+
+/** The largest request of a client. With 728 MiB or more, only `socket.request.max.bytes` and {@link maxInputLimits} apply. */
+export interface LargestRequest extends InputLimits {
+  readonly maxBytes: number;
+}
 
 /** Limits for the memory of a broker. The defaults are derived from memory.max.bytes. */
 export interface MemoryLimits {
-  /** Memory for requests and responses, including those of the HTTP API. */
+  /** Memory of one user for requests and responses, including those of the HTTP API. */
   readonly requestBytes: number;
+  readonly largestRequest: LargestRequest;
   /**
    * Size of the cache for the latest record batches, and maximum number of producer states. If there are more, the states of idle producers
    * expire early.
@@ -46,6 +59,7 @@ export function readMemoryLimits(configs: EffectiveConfigs, availableBytes: numb
   const queuedBytes = configs.broker(emptyImage, 'queued.max.request.bytes');
   return {
     requestBytes: queuedBytes > 0 ? queuedBytes : Math.max(minRequestBytes, Math.min((totalBytes - idleBytes) / 4, maxRequestBytes)),
+    largestRequest: largestRequestOf(totalBytes),
     storage: {
       tailCacheBytes: Math.min(totalBytes / 16, maxTailCacheBytes),
       maxProducers: Math.min(Math.floor(totalBytes / (4 * 1024)), maxProducers),
@@ -56,4 +70,19 @@ export function readMemoryLimits(configs: EffectiveConfigs, availableBytes: numb
     tieredCacheBytes: Math.min(totalBytes / 16, maxTieredCacheBytes),
     dedupeBufferBytes: Math.max(totalBytes, minBrokerMemoryBytes) / 8,
   };
+}
+
+function largestRequestOf(totalBytes: number): LargestRequest {
+  const scale = Math.max(minRequestScale, Math.min((totalBytes - idleBytes) / memoryPerFrameByte / maxFrameBytes, 1));
+  return {
+    maxBytes: Math.floor(maxFrameBytes * scale),
+    maxElements: Math.floor(maxInputLimits.maxElements * scale),
+    maxTextLength: Math.floor(maxInputLimits.maxTextLength * scale),
+  };
+}
+
+/** Says how much memory lets a broker accept a request of this size. Without a size, it is the memory that lifts all derived limits. */
+export function adviseMemory(frameBytes = maxFrameBytes): string {
+  const mebibytes = Math.floor((idleBytes + frameBytes * memoryPerFrameByte - 1) / MiB) + 1;
+  return `raise memory.max.bytes, and any memory limit of the container, to ${mebibytes * MiB} (${mebibytes} MiB)`;
 }

@@ -84,7 +84,7 @@ interface AllServices extends BrokerServices {
   readonly localLogs: Pick<LocalLogs, 'summarize' | 'salvage'>;
   /** The replication quota for records that this broker sends to followers (KIP-73). */
   readonly replicationThrottle: ReplicationThrottle;
-  /** Memory for responses. */
+  /** Memory for responses. A request uses the share of its user. */
   readonly responses: MemoryAccount;
   readonly coordinators: Coordinators;
   readonly groups: GroupService;

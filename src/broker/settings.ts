@@ -3,7 +3,7 @@ import type { RaftConfig } from '#raft';
 import type { FetcherSettings } from '#replication';
 import type { CleanerSettings } from '#storage';
 import type { ConnectionLimits, ServerLimits } from '#transport';
-import { type MemoryLimits, readMemoryLimits } from './memory-limits.ts';
+import { adviseMemory, type MemoryLimits, readMemoryLimits } from './memory-limits.ts';
 
 /** Broker configs that are read once, when the broker starts. Changing them needs a restart. */
 export interface StartupSettings {
@@ -28,10 +28,13 @@ export interface StartupSettings {
 /** @param memoryBytes memory limit of the container, or memory of the machine */
 export function readStartupSettings(configs: EffectiveConfigs, memoryBytes: number | undefined): StartupSettings {
   const read = configs.ofBroker(emptyImage);
+  const memory = readMemoryLimits(configs, memoryBytes);
   return {
-    memory: readMemoryLimits(configs, memoryBytes),
+    memory,
     limits: {
       maxFrameBytes: read('socket.request.max.bytes'),
+      maxAffordableBytes: memory.largestRequest.maxBytes,
+      adviseMemory,
       maxLoginFrameBytes: read('sasl.server.max.receive.size'),
       maxIdleMs: read('connections.max.idle.ms') < 0 ? Number.POSITIVE_INFINITY : read('connections.max.idle.ms'),
       ...readConnectionLimits(configs, emptyImage),

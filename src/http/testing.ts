@@ -293,7 +293,7 @@ export class FakeBackend implements HttpBackend, Cluster {
       name,
       partitions: partitions.map(({ partitionIndex, timestamp }) => {
         const { start, end } = this.log(this.#topics.get(name)!.id, partitionIndex);
-        return { partitionIndex, errorCode: 'NONE', offset: timestamp === -2n ? start : end };
+        return { partitionIndex, errorCode: 'NONE', offset: timestamp === -2n ? start : end, leaderEpoch: -1 };
       }),
     }));
     return { topics: responses, throttleTimeMs: 0 };

@@ -32,7 +32,7 @@ export { getOrInsert } from './get-or-insert.ts';
 export type { HostLookup } from './host-lookups.ts';
 export { IdMap, IdSet, idKey, maxHashedLength } from './id-map.ts';
 export { InFlight } from './in-flight.ts';
-export { type IpNetwork, isIpAddress, parseIpNetwork } from './ip-address.ts';
+export { type IpNetwork, isIpAddress, networkOf, normalizeIpAddress, parseIpNetwork } from './ip-address.ts';
 export { type Logger, silentLogger } from './log.ts';
 export { createLeveledLogger, type LogLevel, LogLevels, levelsOf, logLevels } from './log-levels.ts';
 export { LogLimiter } from './log-limiter.ts';

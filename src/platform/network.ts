@@ -132,10 +132,9 @@ export interface Connection {
    * Starts TLS on an accepted connection. `unread` are the bytes of the client's TLS handshake that were already read from the connection.
    * The handlers stay, and receive decrypted bytes from now on. If the handshake fails, `onClose` gets an error that explains why. Returns
    * false for a simulated connection, which does not support TLS.
+   * @param onSecure called when the handshake is complete, before the first decrypted bytes
    */
-  startTls(server: TlsServer, unread: Buffer): boolean;
-  /** Whether the handshake that {@link startTls} has begun is complete. */
-  readonly hasCompletedTls?: boolean;
+  startTls(server: TlsServer, unread: Buffer, onSecure?: () => void): boolean;
   /** The verified certificate of the TLS client. It is known before the first decrypted bytes arrive. */
   readonly peerCertificate: PeerCertificate | undefined;
 }

@@ -44,6 +44,7 @@ export {
   encodeResponseInSteps,
   type RequestHeader,
 } from './frames/frames.ts';
+export { OversizedRequest } from './frames/oversized-request.ts';
 export { inJavaMapOrder, javaHashCode } from './java-hash.ts';
 export { AbortedBatches, type AbortedTransaction, committedBatches } from './records/aborted-batches.ts';
 export { batchesIn } from './records/batches.ts';
@@ -83,10 +84,12 @@ export {
   encodeWithPrefix,
   formatVersions,
   InputLimitError,
+  type InputLimits,
   InputMeter,
   includesVersion,
   Message,
   maxBytesOfKind,
+  maxInputLimits,
   ProtocolError,
   parseVersions,
   type RequestInput,

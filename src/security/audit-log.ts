@@ -1,7 +1,7 @@
 import type { AuditLine, AuditOutput, Clock } from '#platform';
+import { networkOf } from '#platform';
 import type { Principal } from '#transport';
 import { DenialSummaries } from './denial-summaries.ts';
-import { networkOf } from './ip-address.ts';
 import type { DecidingRule, Denial } from './standard-authorizer.ts';
 
 /** A client, as audit lines name it. */

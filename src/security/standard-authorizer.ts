@@ -1,9 +1,8 @@
 import type { AccessControlEntry, AclImage } from '#metadata';
-import { type IpNetwork, parseIpNetwork } from '#platform';
+import { type IpNetwork, normalizeIpAddress, parseIpNetwork } from '#platform';
 import { type AclOperation, type AclResourceType, aclOperationCodes, clusterResourceName, type Resource } from '#protocol';
 import { brokerIdOf, type Principal } from '#transport';
 import type { Authorizer } from './authorizer.ts';
-import { normalizeIpAddress } from './ip-address.ts';
 
 export interface StandardAuthorizerOptions {
   acls(): Pick<AclImage, 'matching' | 'ofType'>;

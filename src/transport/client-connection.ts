@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import type { Address, Connection, FileRange, PeerCertificate } from '#platform';
 import type { ListenerSecurity } from './listener-security.ts';
 import type { LiveLogin } from './live-login.ts';
@@ -30,7 +31,7 @@ export interface ClientConnection {
   readonly certificateUser?: string | undefined;
   /** The authenticated identity of the client. Request handlers set it when the client has authenticated. */
   principal: Principal;
-  /** Whether the client has logged in with SASL. Until then, a listener with SASL gives it little time and memory. */
+  /** Whether the client has logged in with SASL. Until then, a listener with SASL gives it little time and memory. Set `principal` first. */
   hasLoggedIn: boolean;
   /**
    * Whether each request must be checked before it is handled: before the login on a listener with SASL, and during a session that expires.
@@ -80,4 +81,13 @@ export interface ClientConnection {
    * sent. If the connection is already muted for longer, nothing changes.
    */
   mute(durationMs: number): void;
+}
+
+/** Creates the signal that aborts when a connection closes. @param onClose registers a callback for that */
+export function signalOnClose(onClose: (abort: () => void) => unknown): AbortSignal {
+  const closed = new AbortController();
+  // Every request in progress may wait for it.
+  setMaxListeners(0, closed.signal);
+  onClose(() => closed.abort());
+  return closed.signal;
 }

@@ -1,4 +1,4 @@
-import type { MemoryAccount } from './memory-budget.ts';
+import type { MemoryAccount } from './memory-account.ts';
 
 /**
  * The memory that the requests of one connection decode to. A request holds it from decoding until the client has received the response,
@@ -55,6 +55,13 @@ export class DecodedMemory {
 
   markResponded(bytes: number): void {
     this.#respondedBytes = Math.min(this.#respondedBytes + bytes, this.#startedBytes);
+  }
+
+  /** Releases the memory of a request that has dropped its lists. */
+  release(bytes: number): void {
+    const releasedBytes = Math.min(bytes, this.#startedBytes - this.#respondedBytes);
+    this.#startedBytes -= releasedBytes;
+    this.#account.release(releasedBytes);
   }
 
   /** Called when the client has received all responses that are ready. */

@@ -79,7 +79,7 @@ export class FrameSplitter {
 
   /**
    * Returns the next complete frame without its length prefix; undefined if more bytes are needed.
-   * @throws FrameError if the frame length is below the minimum or above the maximum. After this error, the splitter cannot be used again.
+   * @throws FrameError if the frame length is below the minimum or above the maximum. The caller must then remove the frame with {@link takeBytes}.
    */
   next(): Buffer | undefined {
     if (this.#size < 0) {
@@ -94,6 +94,12 @@ export class FrameSplitter {
     if (this.#admit?.(this.#size, Math.min(this.bufferedBytes, this.#size)) === false) return undefined;
     if (this.#frame === undefined) this.#startFrame();
     return this.#filled < this.#size ? undefined : this.#finishFrame(this.#frame!);
+  }
+
+  /** Removes and returns up to `maxBytes` of the received bytes. After a frame that was too large, it returns the bytes of that frame. */
+  takeBytes(maxBytes: number): Buffer | undefined {
+    const first = this.#chunks[0];
+    return first && this.#removeBytes(Math.min(first.length - this.#start, maxBytes));
   }
 
   /** Drops all received bytes. */

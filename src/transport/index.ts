@@ -6,20 +6,23 @@ export { BrokerClient, type PeerClient, type TlsChoices } from './broker-client.
 export type { CallerIdentity } from './caller-identity.ts';
 export type { ClientConnection, HttpSocket, RawResponse, ResponseOrPromise } from './client-connection.ts';
 export type { ClientSecurity } from './client-security.ts';
-export { connectionOf } from './http-connections.ts';
+export { connectionOf, type HttpConnection } from './http-connection.ts';
 export { type ConnectionDelay, KafkaServer, type KafkaServerOptions } from './kafka-server.ts';
 export type { ConnectionLimits, ServerLimits } from './limits.ts';
 export {
   type ListenerSecurity,
   plaintextListener,
+  requiresLogin,
   type SecurityProtocol,
   usesSasl,
   usesTls,
 } from './listener-security.ts';
 export type { ListenerTls } from './listener-tls.ts';
-export { certificateLogin, checkLogin, expiringLogin, type LiveLogin, permanentLogin } from './live-login.ts';
-export { MemoryAccount, MemoryBudget } from './memory-budget.ts';
+export { checkLogin, expiringLogin, type LiveLogin, permanentLogin } from './live-login.ts';
+export { MemoryAccount } from './memory-account.ts';
+export { MemoryBudget } from './memory-budget.ts';
 export { type AddressError, addressErrorOf, type Peer, unknownHostAdvice } from './peer.ts';
 export { anonymous, brokerIdOf, brokerPrincipal, isAnonymous, type Principal } from './principal.ts';
 export { RequestCounts } from './request-counts.ts';
+export type { RequestHold } from './request-hold.ts';
 export type { SaslClient, SaslExchange } from './sasl-login.ts';

@@ -1,15 +1,21 @@
 import { type Address, type Clock, type Connection, type Listener, type Logger, LogLimiter, type Network, type Timer } from '#platform';
+import { apiVersions } from '#protocol/apis/api-versions.ts';
+import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
+import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
+import { type Admission, ListenerPlaces } from './admission.ts';
 import type { ClientConnection, HttpSocket, ResponseOrPromise } from './client-connection.ts';
 import { timeoutCheckIntervalMs } from './connection-timeouts.ts';
-import { rememberConnection } from './http-connections.ts';
+import { HttpConnection } from './http-connection.ts';
 import { type ConnectionLimits, defaultLimits, type ServerLimits } from './limits.ts';
 import { type ListenerSecurity, plaintextListener } from './listener-security.ts';
 import type { ListenerTls } from './listener-tls.ts';
 import { MemoryBudget } from './memory-budget.ts';
+import type { RequestHold } from './request-hold.ts';
 import { ServerConnection, type ServerConnectionOwner } from './server-connection.ts';
-import { SurplusConnections } from './surplus-connections.ts';
 
 const defaultMemoryBytes = 256 * 1024 * 1024;
+/** A connection may send these requests without a place under the connection limit, because it may belong to a broker. */
+const loginApis: ReadonlySet<number> = new Set([apiVersions.key, saslHandshake.key, saslAuthenticate.key]);
 
 /** A new connection above a rate limit. It is accepted after the delay. If there is a `refusal`, it is closed instead. */
 export interface ConnectionDelay {
@@ -41,7 +47,7 @@ export interface KafkaServerOptions {
    * Called for each request, in the order of arrival. `frame` has no length prefix. The handler must copy `frame` if it uses the bytes
    * after the response. A thrown error is logged and closes the connection.
    */
-  onRequest(frame: Buffer, connection: ClientConnection): ResponseOrPromise;
+  onRequest(frame: Buffer, connection: ClientConnection, hold: RequestHold): ResponseOrPromise;
   /**
    * Whether no part of this request is used after its response. If so, the memory of a large request is freed immediately, not by the
    * garbage collector. Default: false.
@@ -62,15 +68,13 @@ export class KafkaServer {
   readonly #options: KafkaServerOptions;
   #limits: ServerLimits;
   readonly #connections = new Set<ServerConnection>();
-  readonly #surplus = new SurplusConnections();
+  readonly #httpConnections = new Set<HttpConnection>();
   readonly #perIp = new Map<string, number>();
   readonly #errorLogLimiter: LogLimiter;
   readonly #owner: ServerConnectionOwner;
   #listener!: Listener;
   #timeoutTimer: Timer;
   #nextId = 1;
-  /** Number of open connections, including HTTP. */
-  #openCount = 0;
   #refusedCount = 0;
   #closing: Promise<void> | undefined;
   #onAllClosed: () => void = () => {};
@@ -93,16 +97,24 @@ export class KafkaServer {
     this.#options = options;
     this.#errorLogLimiter = new LogLimiter(options.clock);
     this.#limits = { ...defaultLimits, ...options.limits };
+    const memory = options.memory ?? new MemoryBudget(defaultMemoryBytes);
+    const places = new ListenerPlaces({
+      clock: options.clock,
+      budget: memory.unauthenticated,
+      exceededLimit: (count) => this.#exceededLimit(count),
+      onRefused: (remote, reason) => this.#countRefusal(remote, reason),
+    });
     this.#owner = {
       listener: options.listener ?? plaintextListener,
       tls: options.tls,
       allowsPlaintext: options.allowsPlaintext ?? false,
       limits: this.#limits,
-      memory: options.memory ?? new MemoryBudget(defaultMemoryBytes),
+      memory,
+      places,
       clock: options.clock,
       log: options.log,
       supportsHttp: options.onHttp !== undefined,
-      handleRequest: (frame, connection) => this.#handleRequest(frame, connection),
+      handleRequest: (frame, connection, hold) => this.#handleRequest(frame, connection, hold),
       isDisposable: options.isDisposable ?? (() => false),
       passToHttp: (socket, connection) => this.#passToHttp(socket, connection),
       onCertificate: (connection) => options.onCertificate?.(connection),
@@ -122,7 +134,7 @@ export class KafkaServer {
 
   /** Number of open connections, including HTTP. */
   get connectionCount(): number {
-    return this.#openCount;
+    return this.#connections.size + this.#httpConnections.size;
   }
 
   /** The open connections, except HTTP connections. */
@@ -140,7 +152,7 @@ export class KafkaServer {
     return this.#options.tls?.certificateExpiresAt;
   }
 
-  /** Number of connections that were refused because of a connection limit. */
+  /** Number of connections that were refused or evicted because of a limit of connections. */
   get refusedConnections(): number {
     return this.#refusedCount;
   }
@@ -178,26 +190,28 @@ export class KafkaServer {
   #accept(connection: Connection): void {
     this.#options.clock.scheduler.pollAgain();
     const host = connection.remote.host;
-    const hostConnections = this.#perIp.get(host) ?? 0;
-    const isAboveIpLimit = hostConnections >= (this.#limits.maxConnectionsByIp.get(host) ?? this.#limits.maxConnectionsPerIp);
-    if (this.#closing !== undefined || isAboveIpLimit) {
+    if (this.#closing !== undefined || !this.#makeRoomFor(connection.remote)) {
       connection.onClose(() => {});
       connection.destroy();
-      if (isAboveIpLimit)
-        this.#countRefusal(connection.remote, `${hostConnections} connections from ${host} are open, the limit of max.connections.per.ip`);
       return;
     }
-    this.#openCount += 1;
-    this.#perIp.set(host, hostConnections + 1);
+    this.#perIp.set(host, (this.#perIp.get(host) ?? 0) + 1);
     const accepted = new ServerConnection(this.#nextId++, connection, this.#owner, this.#options.clock.monotonic());
     this.#connections.add(accepted);
+    accepted.start();
     const delay = this.#options.delayOf?.(this.#owner.listener.name, host);
     if (delay !== undefined) this.#delay(accepted, delay);
-    const exceeded = this.#exceededLimit();
-    const refused = exceeded === undefined ? undefined : this.#surplus.add(accepted);
-    if (refused === undefined) return;
-    refused.destroy();
-    this.#countRefusal(refused.remote, exceeded!);
+  }
+
+  /** Checks `max.connections.per.ip`. At this limit, a new connection replaces an unauthenticated one of its address. */
+  #makeRoomFor(remote: Address): boolean {
+    const { host } = remote;
+    const count = this.#perIp.get(host) ?? 0;
+    if (count < (this.#limits.maxConnectionsByIp.get(host) ?? this.#limits.maxConnectionsPerIp)) return true;
+    const reason = `${count} connections from ${host} are open, the limit of max.connections.per.ip`;
+    if (this.#owner.places.evictFrom(host, reason)) return true;
+    this.#countRefusal(remote, reason);
+    return false;
   }
 
   #delay(connection: ServerConnection, { delayMs, refusal }: ConnectionDelay): void {
@@ -209,7 +223,7 @@ export class KafkaServer {
   }
 
   /** Returns a description of the exceeded connection limit, or undefined if no limit is exceeded. */
-  #exceededLimit(openCount = this.#openCount): string | undefined {
+  #exceededLimit(openCount: number): string | undefined {
     const { connectionLimit = Number.POSITIVE_INFINITY } = this.#options.network;
     const { maxConnections } = this.#limits;
     if (openCount > maxConnections) return `${maxConnections} connections are open, the limit of max.connections`;
@@ -218,35 +232,10 @@ export class KafkaServer {
     return undefined;
   }
 
-  #handleRequest(frame: Buffer, connection: ServerConnection): ResponseOrPromise {
-    return this.#isRefused(connection, frame) ? 'close' : this.#options.onRequest(frame, connection);
-  }
-
-  /** Whether a connection must be closed, because it exceeds the connection limit and does not belong to a broker. */
-  #isRefused(connection: ServerConnection, frame?: Buffer): boolean {
-    if (!this.#surplus.has(connection)) return false;
-    const exceeded = this.#exceededLimit();
-    if (exceeded !== undefined && frame !== undefined && this.#surplus.admits(frame, connection)) return false;
-    const isRefused = exceeded !== undefined && !this.#replaceStranger(connection, exceeded);
-    this.#surplus.delete(connection);
-    if (isRefused) this.#countRefusal(connection.remote, exceeded);
-    return isRefused;
-  }
-
-  /**
-   * Gives a client above the connection limit the place of the oldest connection without a login. An HTTP client logs in only later, so it
-   * gets the place too. Returns false if the other clients alone reach the limit.
-   */
-  #replaceStranger(connection: ServerConnection, exceeded: string): boolean {
-    if (connection.isStranger && !connection.closed) return false;
-    const strangers = [...this.#connections].filter((other) => other.isStranger && other !== connection);
-    if (this.#exceededLimit(this.#openCount - strangers.length) !== undefined) return false;
-    const oldest = strangers.find((other) => !this.#surplus.has(other));
-    if (oldest !== undefined) {
-      this.#countRefusal(oldest.remote, exceeded);
-      oldest.destroy();
-    }
-    return true;
+  #handleRequest(frame: Buffer, connection: ServerConnection, hold: RequestHold): ResponseOrPromise {
+    const { admission } = connection;
+    const needsPlace = !admission.hasPlace && admission.isAuthenticated && !loginApis.has(frame.readInt16BE(0));
+    return needsPlace && !admission.claimPlace() ? 'close' : this.#options.onRequest(frame, connection, hold);
   }
 
   #countRefusal(remote: Address, reason: string): void {
@@ -254,27 +243,27 @@ export class KafkaServer {
     this.#logClientError('refused', remote, `was refused: ${reason}`);
   }
 
-  #passToHttp(socket: HttpSocket, connection: ServerConnection): void {
-    const isRefused = this.#isRefused(connection);
-    this.#connections.delete(connection);
-    socket.once('close', () => this.#releaseConnection(connection.remote.host));
-    if (isRefused) {
-      socket.destroy();
-      return;
-    }
-    rememberConnection(socket, connection);
+  #passToHttp(socket: HttpSocket, accepted: ServerConnection): void {
+    const { admission, remote } = accepted;
+    const connection = new HttpConnection(socket, accepted, admission);
+    this.#connections.delete(accepted);
+    this.#httpConnections.add(connection);
+    socket.once('close', () => {
+      this.#httpConnections.delete(connection);
+      this.#releaseConnection(admission, remote);
+    });
+    connection.count();
     this.#options.onHttp?.(socket);
   }
 
   #connectionClosed(connection: ServerConnection): void {
     this.#connections.delete(connection);
-    this.#surplus.delete(connection);
-    this.#releaseConnection(connection.remote.host);
+    this.#releaseConnection(connection.admission, connection.remote);
     if (this.#connections.size === 0) this.#onAllClosed();
   }
 
-  #releaseConnection(host: string): void {
-    this.#openCount -= 1;
+  #releaseConnection(admission: Admission, { host }: Address): void {
+    admission.close();
     const hostConnections = this.#perIp.get(host)! - 1;
     if (hostConnections === 0) this.#perIp.delete(host);
     else this.#perIp.set(host, hostConnections);
@@ -289,5 +278,6 @@ export class KafkaServer {
   #checkTimeouts(): void {
     const now = this.#options.clock.monotonic();
     for (const connection of [...this.#connections]) connection.checkTimeouts(now);
+    for (const connection of this.#httpConnections) connection.check();
   }
 }

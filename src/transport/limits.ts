@@ -6,6 +6,10 @@ export interface ServerLimits {
   readonly maxLoginFrameBytes: number;
   /** socket.request.max.bytes: maximum request size. */
   readonly maxFrameBytes: number;
+  /** The largest request of a client that fits into the broker's memory. */
+  readonly maxAffordableBytes: number;
+  /** Says which setting to raise for a request above `maxAffordableBytes`. */
+  adviseMemory(frameBytes: number): string;
   /** Maximum number of response bytes that a client has not received yet. Above this limit, the client's next requests must wait. */
   readonly maxPendingBytes: number;
   /** Maximum time until a new connection sends its first byte, on a listener that requires TLS or a login. */
@@ -24,7 +28,7 @@ export interface ServerLimits {
   readonly maxIdleMs: number;
   /** Maximum time for a client to close its side of a connection after the server. */
   readonly closeTimeoutMs: number;
-  /** max.connections: maximum number of open connections, including HTTP. */
+  /** max.connections: maximum number of connections of this listener that have logged in, including HTTP. */
   readonly maxConnections: number;
   /** max.connections.per.ip: maximum number of open connections per client address, including HTTP. */
   readonly maxConnectionsPerIp: number;
@@ -40,6 +44,8 @@ export const defaultLimits: ServerLimits = {
   maxRequestsInProgress: 5,
   maxLoginFrameBytes: 512 * 1024,
   maxFrameBytes: 100 * 1024 * 1024,
+  maxAffordableBytes: Number.POSITIVE_INFINITY,
+  adviseMemory: () => 'raise memory.max.bytes',
   maxPendingBytes: 1024 * 1024,
   firstByteTimeoutMs: 5_000,
   setupSilenceMs: 10_000,

@@ -5,6 +5,8 @@ export type SecurityProtocol = 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SS
 export interface ListenerSecurity {
   readonly name: string;
   readonly protocol: SecurityProtocol;
+  /** Whether a listener with SASL also serves clients without a login. A gateway does so if it has a login of its own. */
+  readonly isLoginOptional?: boolean;
 }
 
 /** The default listener, without encryption and authentication. */
@@ -15,7 +17,12 @@ export function usesTls({ protocol }: ListenerSecurity): boolean {
   return protocol === 'SSL' || protocol === 'SASL_SSL';
 }
 
-/** Whether clients must log in with SASL on this listener. */
+/** Whether this listener checks passwords and tokens. */
 export function usesSasl({ protocol }: ListenerSecurity): boolean {
   return protocol === 'SASL_PLAINTEXT' || protocol === 'SASL_SSL';
+}
+
+/** Whether clients need a password or a token on this listener, in every protocol. A certificate never replaces them. */
+export function requiresLogin(listener: ListenerSecurity): boolean {
+  return usesSasl(listener) && listener.isLoginOptional !== true;
 }

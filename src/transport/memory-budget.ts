@@ -1,22 +1,26 @@
-import { queueMicrotask, type Scheduler } from '#platform';
-import { EvictingAccount, evictLargest, evictOldest } from './evicting-account.ts';
+import type { Scheduler } from '#platform';
+import { UnauthenticatedBudget } from './admission.ts';
+import { MemoryAccount, sharesPerAccount } from './memory-account.ts';
+import { UnreadResponses } from './unread-responses.ts';
 
 /** Requests up to this size are read even if the memory budget is used up, so that small requests always get through. */
 export const smallRequestBytes = 64 * 1024;
 
-/** Reservations above this size are large: they must leave a quarter of the account free for smaller ones. */
-const largeReservationBytes = 1.5 * 1024 * 1024;
-
 /** One batch can get half of it, which is enough for the largest record that HTTP returns. */
 const minDecompressionBytes = 80 * 1024 * 1024;
 
+/** Enough for about 120 TLS handshakes and logins at the same time. */
+const minUnauthenticatedBytes = 8 * 1024 * 1024;
+
+/** The shares of one user in the accounts for Kafka's protocol. */
+export type UserMemory = Pick<MemoryBudget, 'requests' | 'incomplete' | 'decoded' | 'responses'>;
+
 /**
  * Memory budget of a broker for requests and responses. Kafka requests, Kafka responses and HTTP bodies have separate accounts, so that
- * none of them can block the others.
+ * none of them can block the others. Clients use only their {@link MemoryAccount.shareOf share} of each, so that no user can block another.
  */
 export class MemoryBudget {
-  readonly limitBytes: number;
-  /** Kafka requests, until they are handled. */
+  /** Kafka requests, until they are handled or only wait. */
   readonly requests: MemoryAccount;
   /** The received parts of large Kafka requests that have no reservation in `requests` yet. Nobody waits for this memory. */
   readonly incomplete: MemoryAccount;
@@ -25,134 +29,40 @@ export class MemoryBudget {
   /** Kafka responses, from reading the records until the client has received them. */
   readonly responses: MemoryAccount;
   /**
-   * Closes connections if their responses take twice as much memory as `responses` allows. A Fetch reserves its memory first, but the size
-   * of other responses is known only when they exist.
+   * Closes connections if their responses take twice as much memory as one user's share of `responses`. A Fetch reserves its memory first,
+   * but the size of other responses is known only when they exist.
    */
-  readonly unread: EvictingAccount;
+  readonly unread: UnreadResponses;
   /** Bodies of HTTP requests and responses. */
   readonly http: MemoryAccount;
-  /** Kafka requests and responses of connections that have not logged in. They count towards no account. */
-  readonly logins: EvictingAccount;
-  /** Decompression and recompression, in addition to {@link limitBytes}. This work holds request memory, so it must not wait for that. */
+  /** The connections of both protocols that have not logged in. They use no account. */
+  readonly unauthenticated: UnauthenticatedBudget;
+  /** Decompression and recompression. This work holds request memory, so it must not wait for that. */
   readonly decompression: MemoryAccount;
 
-  /** @param scheduler see {@link MemoryAccount} */
-  constructor(limitBytes: number, scheduler?: Scheduler) {
-    this.limitBytes = limitBytes;
-    this.requests = new MemoryAccount(limitBytes / 2, scheduler);
-    this.incomplete = new MemoryAccount(limitBytes / 8);
-    this.decoded = new MemoryAccount(limitBytes / 4, scheduler);
-    this.responses = new MemoryAccount(limitBytes / 4, scheduler);
-    this.unread = new EvictingAccount('unread', limitBytes / 2, evictOldest);
-    this.http = new MemoryAccount(limitBytes / 4, scheduler);
-    this.logins = new EvictingAccount('logins', limitBytes / 16, evictLargest);
-    this.decompression = new MemoryAccount(Math.max(limitBytes, minDecompressionBytes), scheduler);
-  }
-}
-
-interface WaitingReservation {
-  readonly bytes: number;
-  readonly onReserved: () => void;
-}
-
-/**
- * One part of the {@link MemoryBudget}. Counts the bytes in use. Large reservations wait while the account is full. They are granted in the
- * order of arrival, but smaller reservations may overtake them.
- */
-export class MemoryAccount {
-  readonly limitBytes: number;
-  readonly #scheduler: Scheduler | undefined;
-  #usedBytes = 0;
-  readonly #waitingLarge = new Set<WaitingReservation>();
-  readonly #waitingSmall = new Set<WaitingReservation>();
-  #isGranting = false;
-
-  /** @param scheduler paces the requests that resume after a wait for memory. Without it, they all resume in one tick */
-  constructor(limitBytes: number, scheduler?: Scheduler) {
-    this.limitBytes = limitBytes;
-    this.#scheduler = scheduler;
-  }
-
-  get usedBytes(): number {
-    return this.#usedBytes;
-  }
-
-  /** Number of reservations that wait for free memory. */
-  get waitingCount(): number {
-    return this.#waitingLarge.size + this.#waitingSmall.size;
-  }
-
-  /** Whether more than half of the memory is in use. */
-  get isScarce(): boolean {
-    return this.#usedBytes > this.limitBytes / 2;
-  }
-
-  get isFull(): boolean {
-    return this.#usedBytes >= this.limitBytes;
-  }
-
-  /** Counts memory that is in use already, even if this exceeds the limit. */
-  add(bytes: number): void {
-    this.#usedBytes += bytes;
-  }
-
-  release(bytes: number): void {
-    this.#usedBytes -= bytes;
-    if (!this.#isGranting && this.waitingCount > 0) void this.#grantWaiting();
-  }
-
-  /** What to reserve for a request: at most half of the account. The largest requests then run one at a time, and smaller ones pass. */
-  chargeFor(bytes: number): number {
-    return Math.min(bytes, this.limitBytes / 2);
-  }
-
-  /** Reserves memory if there is enough. */
-  tryReserve(bytes: number): boolean {
-    if (!this.#fits(bytes) || (isLarge(bytes) && this.#waitingLarge.size > 0)) return false;
-    this.#usedBytes += bytes;
-    return true;
-  }
-
   /**
-   * Reserves memory. If there is not enough, waits and then calls `onReserved`.
-   * @returns undefined if the memory was reserved immediately. Otherwise a function that cancels the reservation, even after it was granted
+   * @param userBytes `queued.max.request.bytes`: the memory of one user for Kafka requests, Kafka responses and HTTP together
+   * @param scheduler see {@link MemoryAccount}
    */
-  reserve(bytes: number, onReserved: () => void): (() => void) | undefined {
-    if (this.tryReserve(bytes)) return undefined;
-    const waiting = { bytes, onReserved };
-    const queue = isLarge(bytes) ? this.#waitingLarge : this.#waitingSmall;
-    queue.add(waiting);
-    // Release even 0 bytes, because the next reservation in the queue may fit.
-    return () => this.release(queue.delete(waiting) ? 0 : bytes);
+  constructor(userBytes: number, scheduler?: Scheduler) {
+    const accountOf = (part: number) => new MemoryAccount(userBytes * part * sharesPerAccount, scheduler);
+    this.requests = accountOf(1 / 2);
+    this.incomplete = accountOf(1 / 8);
+    this.decoded = accountOf(1 / 4);
+    this.responses = accountOf(1 / 4);
+    this.unread = new UnreadResponses(userBytes / 2);
+    this.http = accountOf(1 / 4);
+    this.unauthenticated = new UnauthenticatedBudget(Math.max(userBytes / 2, minUnauthenticatedBytes));
+    this.decompression = new MemoryAccount(Math.max(userBytes, minDecompressionBytes), scheduler);
   }
 
-  /**
-   * Whether the account has room for a reservation. A reservation of more than half of the account needs only half of the account.
-   * Otherwise, the largest requests could never be read while other requests are in progress.
-   */
-  #fits(bytes: number): boolean {
-    const limit = isLarge(bytes) ? this.limitBytes * 0.75 : this.limitBytes;
-    return this.#usedBytes + this.chargeFor(bytes) <= limit;
+  ofUser(user: string): UserMemory {
+    const { requests, incomplete, decoded, responses } = this;
+    return {
+      requests: requests.shareOf(user),
+      incomplete: incomplete.shareOf(user),
+      decoded: decoded.shareOf(user),
+      responses: responses.shareOf(user),
+    };
   }
-
-  async #grantWaiting(): Promise<void> {
-    this.#isGranting = true;
-    do await this.#scheduler?.pause();
-    while (this.#grantFirst(this.#waitingLarge) || this.#grantFirst(this.#waitingSmall));
-    this.#isGranting = false;
-  }
-
-  /** Grants the first reservation of a queue. Returns false if there is none, or no room for it. */
-  #grantFirst(queue: Set<WaitingReservation>): boolean {
-    const [waiting] = queue;
-    if (waiting === undefined || this.isFull || !this.#fits(waiting.bytes)) return false;
-    queue.delete(waiting);
-    this.#usedBytes += waiting.bytes;
-    queueMicrotask(waiting.onReserved);
-    return true;
-  }
-}
-
-function isLarge(bytes: number): boolean {
-  return bytes > largeReservationBytes;
 }

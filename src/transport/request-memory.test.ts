@@ -114,3 +114,29 @@ test('clients that disconnect release the memory of their incomplete requests', 
 
   expect([memory.requests.usedBytes, memory.requests.waitingCount, memory.incomplete.usedBytes]).toEqual([0, 0, 0]);
 });
+
+test.each([MiB, 10 * MiB])('the stalled requests of one user do not delay a request of %i bytes of another', async (bytes) => {
+  const memory = new MemoryBudget(16 * MiB);
+  const started: string[] = [];
+  const { network, clock } = await startServer({
+    memory,
+    onRequest(frame, connection) {
+      if (frame.length < KiB) connection.principal = { type: 'User', name: `user-${frame.readInt32BE(4)}` };
+      else started.push(connection.principal.name);
+      return null;
+    },
+  });
+  const send = async (user: number, frame: Buffer) => {
+    const peer = network.accept();
+    peer.receive(requestFrame(user));
+    for (let at = 0; at < frame.length && !peer.isPaused; at += 64 * KiB) {
+      peer.receive(frame.subarray(at, at + 64 * KiB));
+      await clock.advance(1);
+    }
+  };
+  for (let count = 0; count < 50; count++) await send(1, largeRequestFrame(count % 2 === 0 ? MiB : 5 * MiB).subarray(0, -1));
+
+  await send(2, largeRequestFrame(bytes));
+
+  expect(started).toEqual(['user-2']);
+});

@@ -1,4 +1,5 @@
-import { type MemoryAccount, type MemoryBudget, smallRequestBytes } from './memory-budget.ts';
+import type { MemoryAccount } from './memory-account.ts';
+import { smallRequestBytes, type UserMemory } from './memory-budget.ts';
 
 /** The start of a request that is always read. Its buffer is no larger than that of a small request. */
 const uncountedBytes = smallRequestBytes / 4;
@@ -19,7 +20,7 @@ export class RequestMemory {
   #waiting: { readonly frameBytes: number; readonly receivedBytes: number; cancel(): void } | undefined;
 
   /** @param onAdmitted called when a request that had to wait can continue */
-  constructor({ incomplete, requests }: MemoryBudget, onAdmitted: () => void) {
+  constructor({ incomplete, requests }: UserMemory, onAdmitted: () => void) {
     this.#incomplete = incomplete;
     this.#requests = requests;
     this.#onAdmitted = onAdmitted;
@@ -34,9 +35,9 @@ export class RequestMemory {
     return this.#requests.waitingCount > 0 && (this.#reservedBytes > 0 || (this.#incompleteBytes > 0 && this.#incomplete.isScarce));
   }
 
-  /** Charges for the received part of a request. Returns false if the connection must stop reading until `onAdmitted`. */
+  /** Charges for the received part of a large request. Returns false if the connection must stop reading until `onAdmitted`. */
   admit(frameBytes: number, receivedBytes: number): boolean {
-    if (frameBytes <= smallRequestBytes || receivedBytes <= uncountedBytes || this.#reservedBytes > 0) return true;
+    if (receivedBytes <= uncountedBytes || this.#reservedBytes > 0) return true;
     return !this.isWaiting && (this.#chargeIncomplete(frameBytes, receivedBytes) || this.#reserve(frameBytes, receivedBytes));
   }
 

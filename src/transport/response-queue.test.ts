@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { MemoryAccount } from './memory-budget.ts';
+import { MemoryAccount } from './memory-account.ts';
 import { ResponseQueue } from './response-queue.ts';
 
 test('a response that is ready early waits for the responses to earlier requests, and its bytes count until then', () => {
   const memory = new MemoryAccount(1000);
-  const queue = new ResponseQueue(memory);
+  const queue = new ResponseQueue(() => memory);
   const first = queue.addRequest();
   const second = queue.addRequest();
   queue.addResponse([Buffer.from('three')]);
@@ -18,7 +18,7 @@ test('a response that is ready early waits for the responses to earlier requests
 });
 
 test('large responses are not copied', () => {
-  const queue = new ResponseQueue(new MemoryAccount(1000));
+  const queue = new ResponseQueue(() => new MemoryAccount(1000));
   const parts = [Buffer.alloc(4000), Buffer.alloc(4000)];
 
   queue.addResponse(parts);
@@ -27,7 +27,7 @@ test('large responses are not copied', () => {
 });
 
 test("responses after 'close' are dropped, and the responses before it are still sent", () => {
-  const queue = new ResponseQueue(new MemoryAccount(1000));
+  const queue = new ResponseQueue(() => new MemoryAccount(1000));
   const first = queue.addRequest();
   queue.addResponse('close');
   queue.addResponse([Buffer.from('late')]);
@@ -40,7 +40,7 @@ test("responses after 'close' are dropped, and the responses before it are still
 
 test('clear() releases the memory of waiting responses', () => {
   const memory = new MemoryAccount(1000);
-  const queue = new ResponseQueue(memory);
+  const queue = new ResponseQueue(() => memory);
   queue.addRequest();
   queue.addResponse([Buffer.alloc(100)]);
   expect(memory.usedBytes).toBe(100);

@@ -1,6 +1,6 @@
 import { isBytes } from '#platform';
 import type { FramePart, RawResponse } from './client-connection.ts';
-import type { MemoryAccount } from './memory-budget.ts';
+import type { MemoryAccount } from './memory-account.ts';
 
 /** Responses up to this total size are copied into one buffer, because writing several buffers is slower. File ranges are larger. */
 const maxCopiedBytes = 4096;
@@ -18,7 +18,7 @@ export interface QueuedResponse {
  * before an earlier one waits in the queue.
  */
 export class ResponseQueue {
-  readonly #memory: MemoryAccount;
+  readonly #memory: () => MemoryAccount;
   /** Requests without a response, and the responses that wait for them. */
   readonly #waiting: QueuedResponse[] = [];
   /** Encoded responses for the next write to the socket. */
@@ -27,8 +27,8 @@ export class ResponseQueue {
   #waitingBytes = 0;
   #hasEnded = false;
 
-  /** @param memory counts the responses that wait for an earlier one */
-  constructor(memory: MemoryAccount) {
+  /** @param memory returns the account that counts the responses that wait for an earlier one */
+  constructor(memory: () => MemoryAccount) {
     this.#memory = memory;
   }
 
@@ -101,14 +101,14 @@ export class ResponseQueue {
 
   #release(bytes: number): void {
     this.#waitingBytes -= bytes;
-    this.#memory.release(bytes);
+    if (bytes > 0) this.#memory().release(bytes);
   }
 
   #countWaiting(response: RawResponse): number {
     let bytes = 0;
     if (response !== null && response !== 'close') for (const part of response) if (isBytes(part)) bytes += part.length;
     this.#waitingBytes += bytes;
-    this.#memory.add(bytes);
+    this.#memory().add(bytes);
     return bytes;
   }
 

@@ -1,24 +1,28 @@
-import { setMaxListeners } from 'node:events';
-import { type Address, type Clock, type Connection, freeMemory, type Logger, type PeerCertificate, type Timer } from '#platform';
-import type { ClientConnection, HttpSocket, RawResponse, ResponseOrPromise } from './client-connection.ts';
+import type { Address, Clock, Connection, Logger, PeerCertificate, Timer } from '#platform';
+import { OversizedRequest, ProtocolError } from '#protocol';
+import { Admission, type ListenerPlaces } from './admission.ts';
+import { type ClientConnection, type HttpSocket, type RawResponse, type ResponseOrPromise, signalOnClose } from './client-connection.ts';
 import { type ConnectionState, ConnectionTimeouts, type SetupStep } from './connection-timeouts.ts';
 import { DecodedMemory } from './decoded-memory.ts';
-import type { EvictingAccountName, MemoryHolder } from './evicting-account.ts';
 import { FrameError, FrameSplitter } from './frame-splitter.ts';
 import type { ServerLimits } from './limits.ts';
-import { type ListenerSecurity, usesSasl, usesTls } from './listener-security.ts';
+import { type ListenerSecurity, requiresLogin, usesTls } from './listener-security.ts';
 import type { ListenerTls } from './listener-tls.ts';
 import { certificateLogin, type LiveLogin } from './live-login.ts';
-import { type MemoryBudget, smallRequestBytes } from './memory-budget.ts';
+import { type MemoryBudget, smallRequestBytes, type UserMemory } from './memory-budget.ts';
 import { anonymous, brokerIdOf, type Principal } from './principal.ts';
 import { explainRefusedProtocol, httpsRequired, tlsRequired } from './refused-protocol.ts';
 import type { RequestCounts } from './request-counts.ts';
+import { HeldRequest, type RequestHold } from './request-hold.ts';
 import { RequestMemory } from './request-memory.ts';
 import { type QueuedResponse, ResponseQueue } from './response-queue.ts';
 import { detectProtocol, type WireProtocol } from './sniff.ts';
+import type { SlowReader } from './unread-responses.ts';
 
 /** Minimum size of a request header: API key, API version and correlation id. */
 const minRequestBytes = 8;
+/** Copies of a message that a login keeps until it ends. SCRAM has the client's first message, and its own response to it. */
+const copiesOfLoginMessage = 2;
 
 /** Callbacks and limits of the {@link KafkaServer} that accepted a connection. */
 export interface ServerConnectionOwner {
@@ -29,9 +33,10 @@ export interface ServerConnectionOwner {
   readonly allowsPlaintext: boolean;
   readonly limits: ServerLimits;
   readonly memory: MemoryBudget;
+  readonly places: ListenerPlaces;
   readonly clock: Clock;
   readonly log: Logger;
-  handleRequest(frame: Buffer, connection: ServerConnection): ResponseOrPromise;
+  handleRequest(frame: Buffer, connection: ServerConnection, hold: RequestHold): ResponseOrPromise;
   /** Whether no part of a request is used after its response. If so, its memory is freed without waiting for the garbage collector. */
   isDisposable(frame: Buffer): boolean;
   readonly supportsHttp: boolean;
@@ -50,7 +55,7 @@ export interface ServerConnectionOwner {
  * the responses in the order of the requests. While this limit is reached, the server does not read from the connection, so that the client
  * gets backpressure.
  */
-export class ServerConnection implements ClientConnection, MemoryHolder {
+export class ServerConnection implements ClientConnection, SlowReader {
   readonly id: number;
   principal: Principal = anonymous;
   readonly remote: Address;
@@ -63,12 +68,14 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
   requests?: RequestCounts;
   pausedWork: Promise<void> | undefined;
   isClosedByClient = false;
+  readonly admission: Admission;
   readonly #connection: Connection;
   readonly #owner: ServerConnectionOwner;
   readonly #limits: ServerLimits;
-  readonly #memory: MemoryBudget;
+  /** Undefined until the first request that needs memory after the login. */
+  #userMemory: UserMemory | undefined;
   readonly #splitter: FrameSplitter;
-  #hasStartedTls = false;
+  #tls: 'none' | 'handshake' | 'complete' = 'none';
   #state: ConnectionState = 'sniffing';
   #hasLoggedIn = false;
   readonly #responses: ResponseQueue;
@@ -88,8 +95,10 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
   /** Undefined until the first request with long lists. */
   #decoded: DecodedMemory | undefined;
   /** The next request, if it has had to wait for memory to be decoded. */
-  #deferredFrame: Buffer | undefined;
-  /** Size of the requests in progress that arrived before the login. */
+  #deferred: { readonly frame: Buffer; readonly hold: HeldRequest } | undefined;
+  /** The request that is too large for the broker's memory, while its bytes arrive. */
+  #oversized: { readonly request: OversizedRequest; missingBytes: number } | undefined;
+  /** Size of all requests before the login. */
   #loginRequestBytes = 0;
   /** The timer that unmutes the connection; undefined unless it is muted. */
   #unmuteTimer: Timer | undefined;
@@ -106,12 +115,12 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
     this.remote = connection.remote;
     this.local = connection.local;
     this.listener = owner.listener;
-    this.restricted = usesSasl(owner.listener);
+    this.restricted = requiresLogin(owner.listener);
     this.#connection = connection;
     this.#owner = owner;
     this.#limits = owner.limits;
-    this.#memory = owner.memory;
-    this.#responses = new ResponseQueue(owner.memory.responses);
+    this.admission = new Admission(this, owner.places);
+    this.#responses = new ResponseQueue(() => this.#memory.responses);
     this.#timeouts = new ConnectionTimeouts(owner.limits, now);
     this.#splitter = new FrameSplitter({
       maxFrameBytes: this.#maxFrameBytes(),
@@ -131,7 +140,12 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
       this.#countUnsentBytes(0);
       this.#process();
     });
-    connection.onData((bytes) => this.#receive(bytes));
+  }
+
+  /** Starts to read. The caller must know the connection before, because the limits may close it at once. */
+  start(): void {
+    this.#updateAdmission();
+    this.#connection.onData((bytes) => this.#receive(bytes));
   }
 
   get hasLoggedIn(): boolean {
@@ -139,30 +153,45 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
   }
 
   set hasLoggedIn(hasLoggedIn: boolean) {
-    if (this.#awaitsLogin()) this.#memory.logins.update(this, 0);
     this.#hasLoggedIn = hasLoggedIn;
     this.#splitter.maxFrameBytes = this.#maxFrameBytes();
+    this.#updateAdmission();
   }
 
-  /** Whether the client has not proven who it is, on a listener that requires a login or a TLS handshake. */
-  get isStranger(): boolean {
-    return this.#pendingSetup() !== undefined;
+  /** The user's share of the memory. It stays that of the first user, because only the anonymous connection of a broker changes its user. */
+  get #memory(): UserMemory {
+    return (this.#userMemory ??= this.#owner.memory.ofUser(this.principal.name));
   }
 
-  /** The limits for strangers apply only while a step is pending. */
+  get #isBroker(): boolean {
+    return brokerIdOf(this.principal) !== undefined;
+  }
+
+  /** The connection is unauthenticated while a step is pending. */
   #pendingSetup(): SetupStep | undefined {
-    if (this.#hasStartedTls && !this.#connection.hasCompletedTls) return 'TLS handshake';
-    if (this.#hasStartedTls || this.#state !== 'sniffing') return this.#awaitsLogin() ? 'login' : undefined;
-    const acceptsAnyone = usesTls(this.listener) ? this.#owner.allowsPlaintext : !usesSasl(this.listener);
+    if (this.#tls === 'handshake') return 'TLS handshake';
+    if (this.#tls === 'complete' || this.#state !== 'sniffing') return this.#awaitsLogin() ? 'login' : undefined;
+    const acceptsAnyone = usesTls(this.listener) ? this.#owner.allowsPlaintext : !requiresLogin(this.listener);
     return acceptsAnyone ? undefined : 'first byte';
   }
 
+  #updateAdmission(): void {
+    if (this.closed) return;
+    if (this.#pendingSetup() === undefined) this.admission.authenticate(this.#isBroker);
+    else {
+      const requestBytes = this.#splitter.allocatedBytes + copiesOfLoginMessage * this.#loginRequestBytes;
+      this.admission.holdUnauthenticated(requestBytes + this.#connection.pendingBytes);
+    }
+  }
+
   #maxFrameBytes(): number {
-    return this.#awaitsLogin() ? this.#limits.maxLoginFrameBytes : this.#limits.maxFrameBytes;
+    const { maxLoginFrameBytes, maxFrameBytes, maxAffordableBytes } = this.#limits;
+    if (this.#awaitsLogin()) return maxLoginFrameBytes;
+    return this.#isBroker ? maxFrameBytes : Math.min(maxFrameBytes, maxAffordableBytes);
   }
 
   #awaitsLogin(): boolean {
-    return !this.#hasLoggedIn && usesSasl(this.listener);
+    return !this.#hasLoggedIn && requiresLogin(this.listener);
   }
 
   get peerCertificate(): PeerCertificate | undefined {
@@ -184,7 +213,7 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
   }
 
   get signal(): AbortSignal {
-    return (this.#signal ??= signalOnClose(this));
+    return (this.#signal ??= signalOnClose((abort) => this.onClose(abort)));
   }
 
   mute(durationMs: number): void {
@@ -208,12 +237,15 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
   }
 
   destroy(): void {
-    if (this.#state !== 'gone') this.#connection.destroy();
+    if (this.#state === 'gone') return;
+    // The close event comes in a later tick. Handle no further requests until then.
+    this.#isEnding = true;
+    this.#connection.destroy();
   }
 
   reserveDecoded(bytes: number): boolean {
     // Brokers never wait, because clients wait for them. The requests of a login have no lists.
-    if (bytes <= smallRequestBytes || this.#awaitsLogin() || brokerIdOf(this.principal) !== undefined) return true;
+    if (bytes <= smallRequestBytes || this.#awaitsLogin() || this.#isBroker) return true;
     return (this.#decoded ??= new DecodedMemory(this.#memory.decoded, () => this.#process())).reserve(bytes);
   }
 
@@ -230,12 +262,8 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
     return this.#waitsForTurn;
   }
 
-  evict(account: EvictingAccountName, heldBytes: number): void {
-    const isLogin = account === 'logins';
-    const reason = isLogin ? `holds ${heldBytes} bytes before its login` : `has not read ${heldBytes} bytes of responses`;
-    this.#owner.logClientError(isLogin ? 'login' : 'stalled', this, `${reason}, and memory is scarce; closing the connection`);
-    this.#isEnding = true;
-    if (isLogin) this.#splitter.clear();
+  closeUnread(heldBytes: number): void {
+    this.explainClose('stalled', `has not read ${heldBytes} bytes of responses, and memory is scarce`);
     this.destroy();
   }
 
@@ -266,6 +294,7 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
 
   #isAtLimit(): boolean {
     const { waitingCount } = this.#responses;
+    if (waitingCount > 0 && !this.admission.isAuthenticated) return true;
     return (
       this.#hasUnreadResponses ||
       this.#unmuteTimer !== undefined ||
@@ -277,15 +306,14 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
   }
 
   #admit(frameBytes: number, receivedBytes: number): boolean {
-    // Requests before the login have an account of their own.
-    return (
-      this.#awaitsLogin() || (this.#request ??= new RequestMemory(this.#memory, () => this.#process())).admit(frameBytes, receivedBytes)
-    );
+    // Requests before the login have a budget of their own.
+    if (frameBytes <= smallRequestBytes || this.#awaitsLogin()) return true;
+    return (this.#request ??= new RequestMemory(this.#memory, () => this.#process())).admit(frameBytes, receivedBytes);
   }
 
   #releaseReservation(): void {
     this.#request?.release();
-    this.#deferredFrame = undefined;
+    this.#deferred = this.#oversized = undefined;
   }
 
   #countUnsentBytes(bytes: number): void {
@@ -298,9 +326,9 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
   #countUnreadBytes(): void {
     const bytes = this.closed ? 0 : this.#unsentBytes + this.#responses.waitingBytes;
     // Other brokers are never closed, because clients wait for them.
-    if (bytes === this.#unreadBytes || (bytes > 0 && brokerIdOf(this.principal) !== undefined)) return;
+    if (bytes === this.#unreadBytes || (bytes > 0 && this.#isBroker)) return;
     this.#unreadBytes = bytes;
-    this.#memory.unread.update(this, bytes);
+    this.#owner.memory.unread.update(this, bytes);
   }
 
   #receive(bytes: Buffer): void {
@@ -313,20 +341,18 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
   }
 
   #detectProtocol(bytes: Buffer): void {
-    if (bytes.length === 0) return;
+    if (bytes.length === 0 || this.#isEnding) return;
     const protocol = detectProtocol(bytes[0]!);
     const { tls, allowsPlaintext } = this.#owner;
-    if (allowsPlaintext && usesTls(this.listener) && !this.#hasStartedTls && protocol !== 'tls') {
+    if (allowsPlaintext && usesTls(this.listener) && this.#tls === 'none' && protocol !== 'tls') {
       this.listener = { name: this.listener.name, protocol: 'PLAINTEXT' };
       this.restricted = false;
       this.#splitter.maxFrameBytes = this.#maxFrameBytes();
     }
-    if (!this.#hasStartedTls && protocol === 'tls' && tls !== undefined) {
+    if (this.#tls === 'none' && protocol === 'tls' && tls !== undefined) {
       this.#startTls(tls, bytes);
-    } else if (!this.#hasStartedTls && usesTls(this.listener)) {
+    } else if (this.#tls === 'none' && usesTls(this.listener)) {
       this.#refuseProtocol(protocol, bytes[0]!);
-    } else if (this.#hasStartedTls && !this.#identifyByCertificate()) {
-      this.destroy();
     } else if (protocol === 'kafka') {
       this.#state = 'kafka';
       this.#connection.keepProtocol?.();
@@ -338,7 +364,7 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
   }
 
   #refuseProtocol(protocol: WireProtocol, firstByte: number): void {
-    const needsTls = !this.#hasStartedTls && usesTls(this.listener);
+    const needsTls = this.#tls === 'none' && usesTls(this.listener);
     const reason = explainRefusedProtocol(protocol, firstByte, { usesTls: needsTls });
     this.#owner.logClientError(protocol, this, `${reason}; closing the connection`);
     if (needsTls) {
@@ -350,8 +376,15 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
   }
 
   #startTls(tls: ListenerTls, bytes: Buffer): void {
-    this.#hasStartedTls = true;
-    if (!this.#connection.startTls(tls.server, bytes)) this.destroy();
+    this.#tls = 'handshake';
+    this.admission.usesTls = true;
+    this.#updateAdmission();
+    const onSecure = () => {
+      this.#tls = 'complete';
+      if (this.#identifyByCertificate()) this.#updateAdmission();
+      else this.destroy();
+    };
+    if (!this.#isEnding && !this.#connection.startTls(tls.server, bytes, onSecure)) this.destroy();
   }
 
   /** Sets the principal of a client that authenticates with its certificate. Returns false if the certificate belongs to no user. */
@@ -361,7 +394,7 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
     const { distinguishedName } = peerCertificate;
     const name = this.#owner.tls!.userNameOf(distinguishedName);
     this.certificateUser = name;
-    // With SASL, Kafka clients log in with a password or token, even if they have a certificate.
+    // With SASL, clients of both protocols log in with a password or token, even if they have a certificate.
     if (listener.protocol !== 'SSL') return true;
     if (name !== undefined) {
       this.login = certificateLogin(name, peerCertificate);
@@ -403,8 +436,7 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
     const isDone = this.#responses.waitingCount === 0 && (this.#isEnding || (this.#peerEnded && !this.#isAtLimit() && !this.#waitsForTurn));
     if (this.#responses.hasEnded || isDone) this.#end();
     else this.#setPaused(this.#mustPause());
-    if (this.#awaitsLogin() && !this.closed)
-      this.#memory.logins.update(this, this.#splitter.allocatedBytes + this.#loginRequestBytes + this.#connection.pendingBytes);
+    if (!this.admission.isAuthenticated) this.#updateAdmission();
   }
 
   /** Whether to stop reading, because received bytes cannot be handled yet. */
@@ -423,9 +455,13 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
       if (this.#splitter.hasPartialFrame && !this.#waitsForTurn)
         this.#waitsForTurn = !this.#owner.clock.scheduler.admit(this.#continue, this.principal.name);
       if (this.#waitsForTurn) return false;
-      const frame = this.#deferredFrame ?? this.#nextFrame();
-      if (frame === undefined) return false;
-      this.#handleFrame(frame);
+      if (this.#oversized !== undefined) {
+        if (!this.#skipOversized(this.#oversized)) return false;
+        continue;
+      }
+      const frame = this.#deferred?.frame ?? this.#nextFrame();
+      if (frame !== undefined) this.#handleFrame(frame, this.#deferred?.hold ?? new HeldRequest());
+      else if (this.#oversized === undefined) return false;
     }
     return false;
   }
@@ -440,6 +476,10 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
       return this.#splitter.next();
     } catch (error) {
       if (!(error instanceof FrameError)) throw error;
+      if (!this.#awaitsLogin() && error.size > this.#limits.maxAffordableBytes && error.size <= this.#limits.maxFrameBytes) {
+        this.#refuseOversized(error.size);
+        return undefined;
+      }
       this.#isEnding = true;
       const setting = this.#awaitsLogin() ? 'sasl.server.max.receive.size, before the login' : 'socket.request.max.bytes';
       const limit = error.size > this.#splitter.maxFrameBytes ? ` (${setting})` : '';
@@ -448,51 +488,78 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
     }
   }
 
-  #handleFrame(frame: Buffer): void {
-    this.#deferredFrame = undefined;
+  #refuseOversized(frameBytes: number): void {
+    const { maxAffordableBytes, adviseMemory } = this.#limits;
+    const problem = `${frameBytes} bytes, but the memory of this broker allows only ${maxAffordableBytes}`;
+    const advice = `Send smaller requests, or ${adviseMemory(frameBytes)}`;
+    this.#owner.logClientError('frame', this, `sent a request of ${problem}. ${advice}`);
+    this.#oversized = { request: new OversizedRequest(`The request has ${problem}. ${advice}`), missingBytes: frameBytes };
+  }
+
+  /** Drops the received bytes of a request that is too large, and responds after its last byte. Returns false if more bytes are needed. */
+  #skipOversized(oversized: { readonly request: OversizedRequest; missingBytes: number }): boolean {
+    const bytes = this.#splitter.takeBytes(oversized.missingBytes);
+    if (bytes === undefined) return false;
+    oversized.missingBytes -= bytes.length;
+    try {
+      oversized.request.push(bytes);
+      if (oversized.missingBytes > 0) return true;
+    } catch (error) {
+      if (!(error instanceof ProtocolError)) throw error;
+    }
+    // As in Kafka, a closed connection is the error for other APIs, and for acks=0.
+    const response = oversized.missingBytes === 0 ? oversized.request.response : undefined;
+    this.#oversized = undefined;
+    this.#timeouts.endRequest();
+    this.#isEnding ||= response === undefined;
+    this.#responses.addResponse(response ?? 'close');
+    return true;
+  }
+
+  #handleFrame(frame: Buffer, hold: HeldRequest): void {
+    this.#deferred = undefined;
     this.#timeouts.endRequest();
     const isBeforeLogin = this.#awaitsLogin();
+    if (isBeforeLogin) this.#loginRequestBytes += frame.length;
     let response: ResponseOrPromise;
     try {
-      response = this.#owner.handleRequest(frame, this);
+      response = this.#owner.handleRequest(frame, this, hold);
     } catch (error) {
       response = this.#handleRequestError(error);
     }
     if (this.#decoded?.isWaiting || this.#waitsForTurn) {
-      this.#deferredFrame = frame;
+      this.#deferred = { frame, hold };
       return;
     }
-    const reservedBytes = this.#request?.take() ?? 0;
-    const decodedBytes = this.#decoded?.start() ?? 0;
+    if (!isBeforeLogin) this.#charge(hold, frame, response instanceof Promise);
     if (response instanceof Promise) {
       const queued = this.#responses.addRequest();
-      const size = reservedBytes || frame.length;
-      if (isBeforeLogin) this.#loginRequestBytes += size;
-      else if (reservedBytes === 0) this.#memory.requests.add(size);
-      const disposable = reservedBytes > 0 && this.#owner.isDisposable(frame) ? frame : undefined;
       const complete = (settled: RawResponse) => {
-        if (isBeforeLogin) this.#loginRequestBytes -= size;
-        else this.#releaseRequest(size, disposable);
-        this.#decoded?.markResponded(decodedBytes);
+        hold.finish(this.#owner.isDisposable);
         this.#completeResponse(queued, settled);
       };
       response.then(complete, (error) => complete(this.#handleRequestError(error)));
       return;
     }
-    if (reservedBytes > 0) this.#releaseRequest(reservedBytes, this.#owner.isDisposable(frame) ? frame : undefined);
+    hold.finish(this.#owner.isDisposable);
     if (response === 'close') this.#isEnding = true;
-    this.#decoded?.markResponded(decodedBytes);
     this.#responses.addResponse(response);
+  }
+
+  /** Hands the reservations of the current request to its hold. A small frame has none, and counts only while its request is in progress. */
+  #charge(hold: HeldRequest, frame: Buffer, isInProgress: boolean): void {
+    const reservedBytes = this.#request?.take() ?? 0;
+    const decodedBytes = this.#decoded?.start() ?? 0;
+    const frameBytes = reservedBytes || (isInProgress ? frame.length : 0);
+    if (frameBytes + decodedBytes === 0) return;
+    const { requests } = this.#memory;
+    requests.add(frameBytes - reservedBytes);
+    hold.start({ requests, frameBytes, ownFrame: reservedBytes > 0 ? frame : undefined, decoded: this.#decoded, decodedBytes });
   }
 
   #handleRequestError(error: unknown): 'close' {
     this.#owner.log.error({ err: error, remote: this.remote }, 'a request handler threw an error, closing the client connection');
     return 'close';
-  }
-
-  #releaseRequest(bytes: number, disposable: Buffer | undefined): void {
-    if (disposable !== undefined) freeMemory(disposable);
-    this.#memory.requests.release(bytes);
   }
 
   #completeResponse(queued: QueuedResponse, response: RawResponse): void {
@@ -523,7 +590,7 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
     const { pendingBytes, pendingFileBytes = 0 } = this.#connection;
     this.#countUnsentBytes(pendingBytes - pendingFileBytes);
     // A client that reads slowly must not fill the memory with small responses.
-    this.#hasUnreadResponses = pendingBytes > this.#limits.maxPendingBytes || this.#memory.responses.isFull;
+    this.#hasUnreadResponses = this.#awaitsLogin() || pendingBytes > this.#limits.maxPendingBytes || this.#memory.responses.isFull;
   }
 
   #setPaused(paused: boolean): void {
@@ -563,18 +630,9 @@ export class ServerConnection implements ClientConnection, MemoryHolder {
     this.#releaseReservation();
     this.#countUnsentBytes(0);
     this.#countUnreadBytes();
-    this.#memory.logins.update(this, 0);
-    // Requests in progress keep their memory, but not for ever: a JoinGroup waits for its group even without its connection.
+    // Requests in progress keep their memory, but not for ever: a request for the controller waits even without its connection.
     if (this.#decoded?.close()) this.#owner.clock.after(this.#limits.contendedTimeoutMs, () => this.#decoded!.releaseAll());
     for (const callback of this.#closeCallbacks) callback();
     this.#closeCallbacks.clear();
   }
-}
-
-function signalOnClose(connection: ClientConnection): AbortSignal {
-  const closed = new AbortController();
-  // Every request in progress may wait for it.
-  setMaxListeners(0, closed.signal);
-  connection.onClose(() => closed.abort());
-  return closed.signal;
 }

@@ -7,7 +7,7 @@ import { afterEach, beforeAll, expect, test } from 'vitest';
 import { type ClientTls, NodeClock, NodeNetwork, type ServerTls, TlsServer } from '#platform';
 import { TestAuthority, type TestCertificate } from '#platform/testing.ts';
 import type { ClientConnection } from './client-connection.ts';
-import { connectionOf } from './http-connections.ts';
+import { connectionOf } from './http-connection.ts';
 import { KafkaServer, type KafkaServerOptions } from './kafka-server.ts';
 import type { SecurityProtocol } from './listener-security.ts';
 import { FakeClock, recordingLogger } from './testing.ts';
@@ -164,7 +164,7 @@ test('a client rejects a certificate without the name of the broker, unless the 
 test('an HTTPS request on the Kafka port reaches the HTTP server, which knows its client certificate', async () => {
   const names: (string | undefined)[] = [];
   const web = http.createServer((request, response) => {
-    names.push(connectionOf(request.socket)?.principal.name);
+    names.push(connectionOf(request.socket)?.user);
     response.end(request.url);
   });
   const { port } = await startServer({ clientAuth: 'requested' }, { onHttp: (socket) => web.emit('connection', socket) });

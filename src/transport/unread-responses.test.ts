@@ -24,7 +24,7 @@ test('if unread responses exceed their limit, the connections with the oldest on
   const clients = Array.from({ length: 5 }, () => connect(400));
 
   expect(clients.map(({ isDestroyed }) => isDestroyed)).toEqual([true, true, false, false, false]);
-  expect(memory.responses.usedBytes).toBe(1200 * KiB);
+  expect(memory.responses.shareOf('ANONYMOUS').usedBytes).toBe(1200 * KiB);
   expect(lines[0]).toContain('bytes of responses, and memory is scarce');
 });
 

@@ -237,7 +237,9 @@ class PendingFetch {
     this.#context = context;
     this.#dependencies = dependencies;
     const client = { clock: dependencies.clock, connection: context.caller.connection };
-    this.memory = new ResponseMemory(dependencies.responses, client, () => this.#discardEarlyReads());
+    this.memory = new ResponseMemory(dependencies.responses.shareOf(context.caller.principal.name), client, () =>
+      this.#discardEarlyReads(),
+    );
   }
 
   get bytes(): number {

@@ -2,6 +2,7 @@ import type { Caller as GroupClient } from '#coordinators';
 import { type JoinGroupResponseInput, joinGroup } from '#protocol/apis/join-group.ts';
 import type { Caller } from '../requests/caller.ts';
 import { handler } from '../requests/handler.ts';
+import { readBeforeWaiting } from '../requests/only-waits.ts';
 import type { GroupDependencies } from '../services.ts';
 
 /** JoinGroup: adds a member to the next generation of a classic group. Responds when all members have joined. */
@@ -29,7 +30,7 @@ export const handleJoinGroup = handler(
     const { apiVersion } = context;
     const caller = groupClientOf(context.caller);
     const response = await dependencies.groups.run('read', request.groupId, context.caller, (groups, scope) =>
-      groups.members.join(request, caller, apiVersion, scope),
+      readBeforeWaiting(request, 'protocols', context, () => groups.members.join(request, caller, apiVersion, scope)),
     );
     return convertProtocolName(response, apiVersion);
   },

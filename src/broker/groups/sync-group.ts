@@ -1,6 +1,7 @@
 import { KafkaError } from '#protocol';
 import { syncGroup } from '#protocol/apis/sync-group.ts';
 import { handler } from '../requests/handler.ts';
+import { readBeforeWaiting } from '../requests/only-waits.ts';
 import type { GroupDependencies } from '../services.ts';
 
 /** The first SyncGroup version in which members must send their protocol type and protocol name. */
@@ -14,9 +15,12 @@ export const handleSyncGroup = handler(
     access: 'per resource',
     cannotPause: true,
   },
-  (request, { apiVersion, caller }, dependencies: GroupDependencies) => {
+  (request, context, dependencies: GroupDependencies) => {
+    const { apiVersion, caller } = context;
     if (apiVersion >= firstVersionWithProtocol && (request.protocolType === null || request.protocolName === null))
       throw new KafkaError('INCONSISTENT_GROUP_PROTOCOL', 'the protocol type or the protocol name is missing in the SyncGroup request');
-    return dependencies.groups.run('read', request.groupId, caller, (groups, scope) => groups.members.sync(request, scope));
+    return dependencies.groups.run('read', request.groupId, caller, (groups, scope) =>
+      readBeforeWaiting(request, 'assignments', context, () => groups.members.sync(request, scope)),
+    );
   },
 );

@@ -1,7 +1,7 @@
 import type { EffectiveConfigs, MetadataLoader } from '#metadata';
 import type { Logger, Platform } from '#platform';
 import { KafkaError } from '#protocol';
-import { type AuditLog, type BrokerAuthenticator, type BrokerLogin, ClientLogins, ListenerLogins, readSaslSettings } from '#security';
+import { type AuditLog, type BrokerAuthenticator, type BrokerLogin, ClientLogins, LoginPolicy, readSaslSettings } from '#security';
 import { type ListenerSecurity, usesSasl } from '#transport';
 import type { CatchUpGate } from '../requests/catch-up-gate.ts';
 import type { ClientProblems } from '../requests/client-problems.ts';
@@ -36,7 +36,7 @@ export function createClientLogins(
     if (!usesSasl(listener)) return [];
     const settings = readSaslSettings(listener.name, configs.ofListener(listener.name));
     const brokerLogin = brokerLogins.get(listener.name);
-    return [[listener.name, new ListenerLogins({ ...common, listener, settings, credentials, brokerLogin })] as const];
+    return [[listener.name, new LoginPolicy({ ...common, listener, settings, credentials, brokerLogin })] as const];
   });
   const failures: Pick<AuditLog, 'login' | 'failedLogin'> = {
     login: (client, mechanism) => audit.login(client, mechanism),

@@ -7,8 +7,10 @@ import {
   encodeResponse,
   encodeResponseInSteps,
   InputLimitError,
+  type InputLimits,
   InputMeter,
   KafkaError,
+  maxInputLimits,
   ProtocolError,
   type RequestHeader,
   type RequestOf,
@@ -16,12 +18,13 @@ import {
 } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import type { Authorizer, ClientLogins } from '#security';
-import { type ClientConnection, type RawResponse, RequestCounts, type ResponseOrPromise } from '#transport';
+import { type ClientConnection, type RawResponse, RequestCounts, type RequestHold, type ResponseOrPromise } from '#transport';
+import { adviseMemory } from '../memory-limits.ts';
 import { unsupportedApiVersions } from './api-versions.ts';
 import { Caller, hasValidLogin } from './caller.ts';
 import type { ClientProblems } from './client-problems.ts';
 import { findErrors } from './find-errors.ts';
-import type { Handler, HandlerResult } from './handler.ts';
+import type { Context, Handler, HandlerResult } from './handler.ts';
 import { LargeResponses } from './large-responses.ts';
 import { andThen, errorResponseTo, type Request, type Serve } from './request.ts';
 import { RequestLatencies } from './request-latencies.ts';
@@ -38,19 +41,23 @@ interface Route {
   readonly handler: Handler;
   readonly serve: Serve;
   readonly hasLargeResponses: boolean;
+  /** What a request may decode to. The requests of brokers do not depend on the memory, because a broker cannot split them. */
+  readonly limits: { readonly ofClients: InputLimits; readonly ofBrokers: InputLimits };
 }
 
 interface ConnectionState {
   /** Serves all requests until the login or the client id changes. It remembers no rights. */
   caller: Caller;
   /** The request that is decoded, and starts in a later tick. */
-  deferred: Request | undefined;
+  deferred: { readonly frame: Buffer; readonly request: Request } | undefined;
 }
 
 export interface DispatcherOptions extends StageDependencies {
   readonly handlers: readonly Handler[];
   readonly clientLogins: Pick<ClientLogins, 'intercept'>;
   readonly clientProblems: ClientProblems;
+  /** What the request of a client may decode to. Default: the limits of a broker with enough memory. */
+  readonly inputLimits?: InputLimits;
 }
 
 /** Turns frames and local calls into a {@link Request}, passes it to the pipeline in `stages.ts`, and encodes the response. */
@@ -76,13 +83,18 @@ export class Dispatcher {
     this.#routes = new Map(
       options.handlers.map((handler) => [
         handler.api.key,
-        { handler, serve: createPipeline(handler, options), hasLargeResponses: this.#largeResponses.appliesTo(handler.api) },
+        {
+          handler,
+          serve: createPipeline(handler, options),
+          hasLargeResponses: this.#largeResponses.appliesTo(handler.api),
+          limits: { ofClients: limitsOf(handler, options.inputLimits), ofBrokers: limitsOf(handler) },
+        },
       ]),
     );
   }
 
   /** Handles a request frame without its length prefix. Malformed frames and unsupported versions close the connection, as in Kafka. */
-  dispatch(frame: Buffer, connection: ClientConnection): ResponseOrPromise {
+  dispatch(frame: Buffer, connection: ClientConnection, hold?: RequestHold): ResponseOrPromise {
     const { clientLogins } = this.#options;
     const intercepted = connection.restricted ? clientLogins.intercept(frame, connection) : undefined;
     if (intercepted !== undefined) return intercepted;
@@ -92,11 +104,10 @@ export class Dispatcher {
       return 'close';
     }
     try {
-      return this.#dispatch(frame, connection);
+      return this.#dispatch(frame, connection, hold);
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
-      if (error instanceof InputLimitError)
-        connection.explainClose('request limit', `exceeded a limit: ${error.message}. Split the request, or use more clients`);
+      if (error instanceof InputLimitError) connection.explainClose('request limit', this.#explainLimit(error, frame));
       else connection.explainClose('malformed request', `sent a malformed request: ${error.message}`);
       return 'close';
     }
@@ -115,7 +126,8 @@ export class Dispatcher {
     if (route === undefined || route.handler.access === 'broker' || route.handler.access === 'anyone')
       throw new ProtocolError(`API ${header.apiKey} version ${header.apiVersion} cannot be forwarded`);
     const { handler, serve } = route;
-    const request = this.#decode('envelope', handler, frame, header, new Caller({ ...client, clientId: header.clientId }, this.authorizer));
+    const caller = new Caller({ ...client, clientId: header.clientId }, this.authorizer);
+    const request = this.#decode('envelope', route, frame, header, { apiVersion: header.apiVersion, caller });
     const response = await this.#largeResponses.run(handler.api, request.context.caller, async () =>
       this.#respond(request, header, await serve(request)),
     );
@@ -151,12 +163,12 @@ export class Dispatcher {
     return handler.versions.max;
   }
 
-  #dispatch(frame: Buffer, connection: ClientConnection): ResponseOrPromise {
+  #dispatch(frame: Buffer, connection: ClientConnection, hold: RequestHold | undefined): ResponseOrPromise {
     const startedAt = this.clock.monotonic();
     const header = decodeRequestHeader(frame);
     const route = this.#routeOf(header);
     if (route === undefined) return this.#rejectUnsupported(header, connection);
-    const request = this.#admit(route.handler, frame, header, connection);
+    const request = this.#admit(route, frame, header, connection, hold);
     if (request === undefined) return null;
     (connection.requests ??= new RequestCounts(header.clientId, startedAt)).add(header.apiKey, header.apiVersion, startedAt);
     if (!route.hasLargeResponses) return this.#serveAndRespond(route, request, header, startedAt);
@@ -180,19 +192,26 @@ export class Dispatcher {
   }
 
   /** Decodes a request of a connection. Returns undefined if it must wait for memory or for a later tick. The connection then passes it again. */
-  #admit(handler: Handler, frame: Buffer, header: RequestHeader, connection: ClientConnection): Request | undefined {
+  #admit(
+    route: Route,
+    frame: Buffer,
+    header: RequestHeader,
+    connection: ClientConnection,
+    hold: RequestHold | undefined,
+  ): Request | undefined {
     let state = this.#connections.get(connection);
     if (state === undefined)
       this.#connections.set(connection, (state = { caller: Caller.of(connection, header.clientId, this.authorizer), deferred: undefined }));
     const { deferred, caller } = state;
     state.deferred = undefined;
-    if (deferred?.frame === frame) return deferred;
+    if (deferred?.frame === frame) return deferred.request;
     if (caller.principal !== connection.principal || caller.clientId !== header.clientId)
       state.caller = Caller.of(connection, header.clientId, this.authorizer);
-    const request = this.#decode('connection', handler, frame, header, state.caller);
+    const request = this.#decode('connection', route, frame, header, { apiVersion: header.apiVersion, caller: state.caller, hold });
     if (connection.reserveDecoded?.(request.meter!.decodedBytes) === false) return undefined;
+    if (request.frame === undefined && !request.meter!.hasByteFields) hold?.freeFrame();
     if (!connection.deferRequest?.()) return request;
-    state.deferred = request;
+    state.deferred = { frame, request };
     return undefined;
   }
 
@@ -202,10 +221,17 @@ export class Dispatcher {
   }
 
   /** @throws ProtocolError */
-  #decode(origin: Request['origin'], handler: Handler, frame: Buffer, { apiVersion, bodyOffset }: RequestHeader, caller: Caller): Request {
-    const meter = new InputMeter(handler.cannotPause ? maxElementsWithoutPause : undefined);
-    const body = decodeRequest(handler.api, apiVersion, frame, bodyOffset, meter);
-    return { origin, handler, body, context: { apiVersion, caller }, frame, bodyBytes: frame.length - bodyOffset, meter };
+  #decode(origin: Request['origin'], { handler, limits }: Route, frame: Buffer, { bodyOffset }: RequestHeader, context: Context): Request {
+    const meter = new InputMeter(context.caller.brokerId === undefined ? limits.ofClients : limits.ofBrokers);
+    const body = decodeRequest(handler.api, context.apiVersion, frame, bodyOffset, meter);
+    const forwarded = handler.location === 'controller' ? frame : undefined;
+    return { origin, handler, body, context, frame: forwarded, bodyBytes: frame.length - bodyOffset, meter };
+  }
+
+  #explainLimit({ message }: InputLimitError, frame: Buffer): string {
+    const limits = this.#routes.get(frame.readInt16BE(0))?.limits;
+    const lacksMemory = limits !== undefined && limits.ofClients.maxTextLength < limits.ofBrokers.maxTextLength;
+    return `exceeded a limit: ${message}. Split the request, or ${lacksMemory ? adviseMemory() : 'use more clients'}`;
   }
 
   #respond(request: Request, header: RequestHeader, response: HandlerResult<Api>): ResponseOrPromise {
@@ -266,4 +292,8 @@ export class Dispatcher {
     );
     return 'close';
   }
+}
+
+function limitsOf({ cannotPause }: Handler, { maxElements, maxTextLength } = maxInputLimits): InputLimits {
+  return { maxElements: cannotPause ? Math.min(maxElements, maxElementsWithoutPause) : maxElements, maxTextLength };
 }

@@ -1,10 +1,13 @@
 import type { Access, Api, KafkaError, RequestOf, ResponseInput } from '#protocol';
+import type { RequestHold } from '#transport';
 import type { Caller } from './caller.ts';
 
 /** Context of a request. Everything else that a handler uses is in the dependencies of its feature. */
 export interface Context {
   readonly caller: Caller;
   readonly apiVersion: number;
+  /** The memory of a request on a Kafka connection. */
+  readonly hold?: RequestHold | undefined;
 }
 
 /** Where a request is handled: on the broker that received it, or on the active controller. */

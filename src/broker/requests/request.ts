@@ -8,7 +8,7 @@ export interface Request {
   readonly handler: Handler;
   readonly body: RequestOf<Api>;
   readonly context: Context;
-  /** The request as it arrived, without its length prefix. Undefined if `body` was never encoded, or has changed. */
+  /** The request as it arrived, without its length prefix. Only set if it may be forwarded, and `body` has not changed. */
   readonly frame: Buffer | undefined;
   /** Size of the encoded body, for quotas. */
   readonly bodyBytes: number;

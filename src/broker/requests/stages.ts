@@ -118,7 +118,9 @@ function injectFaults(next: Serve, { intercept }: StageDependencies): Serve {
       clientId: caller.clientId,
       request: request.body,
       connection: caller.connection!,
-      serve: (body) => next(body === undefined ? request : { ...request, body, frame: undefined }),
+      // The handler gets a copy, because it may empty the lists of a request that the test keeps.
+      serve: (body) =>
+        next({ ...request, body: { ...((body ?? request.body) as object) }, frame: body === undefined ? request.frame : undefined }),
       failed: (body, error) => errorResponseTo({ ...request, body }, error),
     });
   };

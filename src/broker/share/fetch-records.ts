@@ -76,7 +76,7 @@ export async function fetchUntilDue(
   const awaitBucket = () => {
     deadline = startedAt + configs.broker(image(), 'remote.fetch.max.wait.ms');
   };
-  const responseMemory = new ResponseMemory(responses, { clock, connection: caller.connection });
+  const responseMemory = new ResponseMemory(responses.shareOf(caller.principal.name), { clock, connection: caller.connection });
   // Start with a different partition each time, so that a busy one cannot starve the others.
   const first = targets.length === 0 ? 0 : request.shareSessionEpoch % targets.length;
   const order = rotate(targets, first);

@@ -3,17 +3,7 @@ import { type Address, type ClientTls, LogLimiter, type Platform, programVersion
 import { KafkaError } from '#protocol';
 import { metadata } from '#protocol/apis/metadata.ts';
 import { AuditLog, auditOutputOf } from '#security';
-import {
-  BrokerClient,
-  connectionOf,
-  type HttpSocket,
-  KafkaServer,
-  type ListenerSecurity,
-  type ListenerTls,
-  MemoryBudget,
-  type SaslClient,
-  usesSasl,
-} from '#transport';
+import { BrokerClient, KafkaServer, type ListenerSecurity, type ListenerTls, MemoryBudget, type SaslClient } from '#transport';
 import type { HttpBackend } from '../backend.ts';
 import type { HttpAccess } from '../security/access.ts';
 import { createHttpListener, type HttpListener } from '../server/listener.ts';
@@ -141,26 +131,25 @@ export class Gateway {
     const { platform, cluster, hosts, port, tls } = this.#options;
     const warnings = new LogLimiter(platform.clock);
     const protocol = tls === undefined ? 'PLAINTEXT' : 'SSL';
-    const listener: ListenerSecurity = { name: 'HTTP', protocol: cluster.usesSasl ? `SASL_${protocol}` : protocol };
+    const listener: ListenerSecurity = {
+      name: 'HTTP',
+      protocol: cluster.usesSasl ? `SASL_${protocol}` : protocol,
+      isLoginOptional: cluster.sasl !== undefined,
+    };
     this.#server = await KafkaServer.listen({
       ...platform,
       hosts,
       port,
       listener,
       tls,
+      memory: this.#memory,
       onRequest: (_frame, { remote }) => {
         if (warnings.admit(remote.host))
           platform.log.warn({ remote }, `${remote.host} sent a Kafka request, but a gateway only serves HTTP; closing the connection`);
         return 'close';
       },
-      onHttp: (socket) => this.#serve(socket),
+      onHttp: (socket) => this.#http.handle(socket),
     });
-  }
-
-  #serve(socket: HttpSocket): void {
-    const connection = connectionOf(socket)!;
-    if (usesSasl(connection.listener)) connection.restricted = this.#options.cluster.sasl === undefined;
-    this.#http.handle(socket);
   }
 
   #createClient(sasl: SaslClient | undefined): BrokerClient {

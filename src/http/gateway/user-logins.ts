@@ -1,12 +1,11 @@
 import { hash } from 'node:crypto';
 import { RemoteCluster } from '#client';
-import { type Address, type Clock, NetworkError, type Random, resultWithin, securityErrorOf, type Timer } from '#platform';
+import { type Address, type Clock, NetworkError, networkOf, type Random, resultWithin, securityErrorOf, type Timer } from '#platform';
 import { KafkaError } from '#protocol';
-import { type ClientLogins, LoginLimiter, LoginSlots, networkOf, oauthClient, plainClient, scramClient } from '#security';
+import { type ClientLogins, LoginLimiter, LoginSlots, type LoginSource, oauthClient, plainClient, scramClient } from '#security';
 import {
   type BrokerClient,
   type CallerIdentity,
-  type ClientConnection,
   isAnonymous,
   type LiveLogin,
   type MemoryAccount,
@@ -63,6 +62,9 @@ interface Session {
   isRejected: boolean;
 }
 
+/** The client that waits for its turn to log in. */
+type LoginClient = Parameters<LoginSlots['run']>[0];
+
 interface Login {
   readonly principal: Principal;
   readonly session: Promise<Session>;
@@ -95,14 +97,14 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
     this.#timer = options.clock.every(sweepIntervalMs, () => this.#closeIdleLogins());
   }
 
-  async verifyPassword(user: string, password: string, connection: ClientConnection, isRenewal = false): Promise<LiveLogin> {
-    const source = networkOf(connection.remote.host);
-    const attempt = { user, password, source, connection, isRenewal };
-    return (await this.#limiter.run(attempt, () => this.#verifyPassword(user, password, source)))!;
+  async verifyPassword(user: string, password: string, connection: LoginSource, isRenewal = false): Promise<LiveLogin> {
+    const attempt = { user, password, source: networkOf(connection.remote.host), connection, isRenewal, signal: connection.signal };
+    return (await this.#limiter.run(attempt, () => this.#verifyPassword(attempt)))!;
   }
 
-  #verifyPassword(user: string, password: string, source: string): Promise<LiveLogin> {
-    return this.#verifyInTurn(`Basic ${user}:${password}`, { user, source }, async () => {
+  #verifyPassword({ password, ...client }: LoginClient & { readonly password: string }): Promise<LiveLogin> {
+    const { user } = client;
+    return this.#verifyInTurn(`Basic ${user}:${password}`, client, async () => {
       let unsupported: unknown;
       for (const mechanism of this.#mechanism === undefined ? passwordMechanisms : [this.#mechanism]) {
         try {
@@ -121,8 +123,8 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
     });
   }
 
-  verifyToken(token: string, { remote }: ClientConnection): Promise<LiveLogin> {
-    const client = { user: userOfToken(token), source: networkOf(remote.host) };
+  verifyToken(token: string, { remote, signal }: LoginSource): Promise<LiveLogin> {
+    const client = { user: userOfToken(token), source: networkOf(remote.host), signal };
     const sasl = oauthClient(async () => token);
     return this.#verifyInTurn(`Bearer ${token}`, client, () => this.#open(sasl, expiryOfToken(token)));
   }
@@ -141,7 +143,7 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
   }
 
   /** Verifies a login. Waits for a slot if the cluster has not accepted it yet. @throws TooManyLoginsError */
-  #verifyInTurn(credentials: string, client: { user: string; source: string }, open: () => Promise<Session>): Promise<LiveLogin> {
+  #verifyInTurn(credentials: string, client: LoginClient, open: () => Promise<Session>): Promise<LiveLogin> {
     const verify = () => this.#verify(credentials, client.user, open);
     return this.#logins.get(hash('sha256', credentials))?.opened === undefined ? this.#slots.run(client, verify) : verify();
   }

@@ -1,7 +1,7 @@
 import { fastify } from 'fastify';
 import { expect, onTestFinished, test } from 'vitest';
 import { NodeClock } from '#platform';
-import { MemoryBudget } from '#transport';
+import { anonymous, MemoryBudget, permanentLogin } from '#transport';
 import { defaultHttpLimits } from '../server/http-limits.ts';
 import { limitBodyMemory } from './body-memory.ts';
 
@@ -12,6 +12,9 @@ test.each([
   const memory = new MemoryBudget(2 ** 25).http;
   const application = fastify();
   onTestFinished(() => application.close());
+  application.addHook('onRequest', async (request) => {
+    Object.assign(request, { route: { kind: 'json', body: {} }, login: permanentLogin(anonymous) });
+  });
   limitBodyMemory(application, { memory, clock: new NodeClock(), limits: defaultHttpLimits });
   application.post('/', async (request) => {
     Object.assign(request, { api: { problems: { contentType: 'text/plain', serialize: String } } });

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import { type Clock, getOrInsert, queueMicrotask, Semaphore } from '#platform';
-import { MemoryAccount } from '#transport';
+import { type Clock, queueMicrotask, Semaphore } from '#platform';
+import { connectionOf, type MemoryAccount } from '#transport';
 import { HttpProblem } from '../errors/problem.ts';
 import { slicesOf } from '../json.ts';
 import type { HttpLimits } from '../server/http-limits.ts';
@@ -19,9 +19,6 @@ const copiesOfResponse = 2;
 /** A longer response is encoded in steps. A socket would encode it at once, at about 2 ms for each MiB. */
 const maxUnslicedLength = 2 * 1024 * 1024;
 
-/** The parts of the memory for HTTP that the requests and the unread responses of one owner can take. */
-const shares = { withoutLogin: 1 / 4, ofUser: 1 / 2 };
-
 interface BodyMemoryOptions {
   readonly memory: MemoryAccount;
   readonly clock: Clock;
@@ -30,17 +27,21 @@ interface BodyMemoryOptions {
 
 /** Counts what JSON bodies are parsed to. This can be 30 times their size, and is known only after they were read. */
 export class BodyMemory {
-  readonly #options: BodyMemoryOptions;
+  readonly #options: Omit<BodyMemoryOptions, 'memory'>;
   /** Lets one request exceed the budget. Each waiting request holds the memory of its bytes, so all of them could wait for each other. */
   readonly #overdraft = new Semaphore(1);
 
-  constructor(options: BodyMemoryOptions) {
+  constructor(options: Omit<BodyMemoryOptions, 'memory'>) {
     this.#options = options;
   }
 
-  /** @returns a function that releases the memory @throws HttpProblem 503 after {@link HttpLimits.memoryTimeoutMs} */
-  async reserveParsed(bytes: number): Promise<() => void> {
-    const { memory, clock, limits } = this.#options;
+  /**
+   * @param memory the share of the user
+   * @returns a function that releases the memory
+   * @throws HttpProblem 503 after {@link HttpLimits.memoryTimeoutMs}
+   */
+  async reserveParsed(memory: MemoryAccount, bytes: number): Promise<() => void> {
+    const { clock, limits } = this.#options;
     if (bytes <= smallBodyBytes) memory.add(bytes);
     if (bytes <= smallBodyBytes || memory.tryReserve(bytes)) return () => memory.release(bytes);
     const timeout = new AbortController();
@@ -56,47 +57,45 @@ export class BodyMemory {
 }
 
 /**
- * Counts the bodies of HTTP requests and responses in the memory budget. While the memory for HTTP is used up, a large request waits before
+ * Counts the bodies of HTTP requests and responses in their user's share of the memory. While it is used up, a large request waits before
  * its body is read. After {@link HttpLimits.memoryTimeoutMs}, the client gets status 503. A large response is replaced by status 503
  * immediately, unless it has the results of written records, or needs no more memory than its request has waited for.
  */
 export function limitBodyMemory(application: FastifyInstance, { memory, clock, limits }: BodyMemoryOptions): void {
-  const owners = new OwnerShares(memory);
   const reservationOf = (request: FastifyRequest) =>
-    isStreamed(request) ? 0 : bodyBytesOf(request.headers, limits.bodyBytes) * copiesOfRequest;
+    readsWholeBody(request) ? bodyBytesOf(request.headers, limits.bodyBytes) * copiesOfRequest : 0;
   application.addHook('onRequest', (request, reply, done) => {
     const bytes = reservationOf(request);
     if (bytes < minCountedBytes) {
       done();
       return;
     }
-    let timer: ReturnType<Clock['after']> | undefined;
-    let isStarted = false;
-    const release = owners.reserve(request, bytes, () => {
-      isStarted = true;
-      timer?.cancel();
-      onResponseEnd(reply.raw, () => queueMicrotask(() => release()));
+    const share = memory.shareOf(request.login.principal.name);
+    const start = () => {
+      onResponseEnd(reply.raw, () => queueMicrotask(() => share.release(bytes)));
       done();
-    });
-    if (isStarted) return;
-    timer = clock.after(limits.memoryTimeoutMs, () => {
-      release();
-      done(memoryUsedUpError('Nothing was changed; retry later.'));
-    });
+    };
+    const isSmall = bytes <= smallBodyBytes * copiesOfRequest;
+    if (isSmall) share.add(bytes);
+    if (isSmall || share.tryReserve(bytes)) start();
+    else waitForMemory(share, bytes, { clock, limits }).then(start, done);
   });
   application.addHook('onSend', (request, reply, payload, done) => {
     const { route, api } = request;
     const { problems } = api;
     const length = typeof payload === 'string' || Buffer.isBuffer(payload) ? payload.length : 0;
     const bytes = length * copiesOfResponse;
-    if (length <= smallBodyBytes) {
+    const user = length <= smallBodyBytes ? undefined : payerOf(request);
+    if (user === undefined) {
       done();
-    } else if (owners.isFull(request) && route?.quota !== 'produced' && bytes > reservationOf(request)) {
+    } else if (memory.shareOf(user).isFull && route?.quota !== 'produced' && bytes > reservationOf(request)) {
       const problem = memoryUsedUpError('Retry later.');
       reply.code(problem.status).headers(problem.headers).header('content-type', problems.contentType).removeHeader('content-length');
       done(null, problems.serialize(problem));
     } else {
-      onResponseEnd(reply.raw, owners.add(request, bytes));
+      const share = memory.shareOf(user);
+      share.add(bytes);
+      onResponseEnd(reply.raw, () => share.release(bytes));
       // Encoding a large response takes about as long as building it.
       if (typeof payload === 'string' && length > maxUnslicedLength)
         encodeLater(payload, clock).then((encoded) => done(null, encoded), done);
@@ -117,69 +116,33 @@ async function encodeLater(text: string, { scheduler }: Clock): Promise<Buffer> 
   return bytes;
 }
 
-/** Gives each owner an account within the memory for HTTP, so that neither one user nor the pages without a login can take all of it. */
-class OwnerShares {
-  readonly #memory: MemoryAccount;
-  readonly #shares = new Map<string | undefined, { readonly account: MemoryAccount; users: number }>();
-
-  constructor(memory: MemoryAccount) {
-    this.#memory = memory;
-  }
-
-  isFull(request: FastifyRequest): boolean {
-    return this.#memory.isFull || this.#shares.get(ownerOf(request))?.account.isFull === true;
-  }
-
-  /** Counts memory that is in use already. @returns a function that releases it */
-  add(request: FastifyRequest, bytes: number): () => void {
-    const { account, close } = this.#open(request);
-    for (const each of [account, this.#memory]) each.add(bytes);
-    return () => {
-      for (const each of [account, this.#memory]) each.release(bytes);
-      close();
-    };
-  }
-
-  /**
-   * Waits for room in the share of the owner, and for a large body also in the whole memory.
-   * @returns a function that releases the memory, or ends the wait
-   */
-  reserve(request: FastifyRequest, bytes: number, onReserved: () => void): () => void {
-    const { account, close } = this.#open(request);
-    const undo = [close];
-    const take = (from: MemoryAccount, next: () => void) => {
-      const cancel = from.reserve(bytes, () => undo.length > 0 && next());
-      undo.push(cancel ?? (() => from.release(bytes)));
-      if (cancel === undefined) next();
-    };
-    take(account, () => {
-      if (bytes > smallBodyBytes * copiesOfRequest) return take(this.#memory, onReserved);
-      this.#memory.add(bytes);
-      undo.push(() => this.#memory.release(bytes));
-      onReserved();
+/** Reserves memory when there is room. @throws HttpProblem 503 after {@link HttpLimits.memoryTimeoutMs} */
+function waitForMemory(share: MemoryAccount, bytes: number, { clock, limits }: Omit<BodyMemoryOptions, 'memory'>): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const timer = clock.after(limits.memoryTimeoutMs, () => {
+      cancel?.();
+      reject(memoryUsedUpError('Nothing was changed; retry later.'));
     });
-    return () => {
-      for (const step of undo.splice(0)) step();
-    };
-  }
-
-  #open(request: FastifyRequest): { readonly account: MemoryAccount; readonly close: () => void } {
-    const owner = ownerOf(request);
-    const limitBytes = this.#memory.limitBytes * (owner === undefined ? shares.withoutLogin : shares.ofUser);
-    const share = getOrInsert(this.#shares, owner, () => ({ account: new MemoryAccount(limitBytes), users: 0 }));
-    share.users++;
-    return { account: share.account, close: () => void (--share.users === 0 && this.#shares.delete(owner)) };
-  }
+    const onReserved = () => resolve(timer.cancel());
+    const cancel = share.reserve(bytes, onReserved);
+    if (cancel === undefined) onReserved();
+  });
 }
 
-/** Undefined for a page that needs no login. */
-function ownerOf({ route, headers, login }: FastifyRequest): string | undefined {
-  return route?.needsLogin?.(headers) === false ? undefined : login?.principal.name;
+/** The user in whose share a response counts. Undefined on an unauthenticated connection, which counts its memory itself. */
+function payerOf({ route, headers, login, socket }: FastifyRequest): string | undefined {
+  const connection = connectionOf(socket);
+  const hasOwnLogin = connection === undefined || (login !== undefined && route?.needsLogin?.(headers) !== false);
+  return hasOwnLogin ? (login?.principal.name ?? '') : connection.user;
 }
 
-/** True if the route reads the body as an endless stream. Such a route counts the memory of the body itself. */
-function isStreamed({ route, headers }: FastifyRequest): boolean {
-  return route?.kind === 'raw' && route.hasEndlessBody === true && isNdjson(headers);
+/**
+ * Whether the route keeps the whole body in memory. A route with an endless stream counts its memory itself. Other routes, such as long
+ * polls, never read a body, so an announced length holds no memory while they wait.
+ */
+function readsWholeBody({ route, headers }: FastifyRequest): boolean {
+  if (route?.kind !== 'raw' || route.body !== undefined) return route?.body !== undefined;
+  return route.requests !== undefined && !(route.hasEndlessBody === true && isNdjson(headers));
 }
 
 /** Body size according to the headers. The size of a chunked body is unknown, so the maximum is assumed. */

@@ -75,7 +75,7 @@ test('in an array that is parsed in parts, the limit of values applies to each e
 
 test('a JSON body counts in the memory budget by its values, until it is released', async () => {
   const memory = new MemoryBudget(2 ** 29).http;
-  const body = bodyOf(arrayOf('{}', 100_000), bodyMemoryOf(memory));
+  const body = bodyOf(arrayOf('{}', 100_000), memory);
 
   await body.json();
   expect(memory.usedBytes).toBeGreaterThan(100_000 * 56);
@@ -86,9 +86,9 @@ test('a JSON body counts in the memory budget by its values, until it is release
 
 test('while the memory is used up, one body at a time is parsed, and the others wait until their timeout', async () => {
   const account = new MemoryBudget(2 ** 22).http;
-  account.add(2 ** 20);
-  const memory = bodyMemoryOf(account, 50);
-  const [first, second, third] = [1, 2, 3].map(() => bodyOf(arrayOf('{}', 10_000), memory));
+  account.add(account.limitBytes);
+  const memory = bodyMemoryOf(50);
+  const [first, second, third] = [1, 2, 3].map(() => bodyOf(arrayOf('{}', 10_000), account, memory));
 
   await first!.json();
   await expect(second!.json()).rejects.toMatchObject({ status: 503, code: 'OVERLOADED' });

@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import { ByteParts } from '#client';
 import type { Clock, Semaphore, Steps } from '#platform';
+import type { MemoryAccount } from '#transport';
 import { HttpProblem, invalidRequestError } from '../errors/problem.ts';
 import type { ClientQuota } from '../server/client-quota.ts';
 import type { BodyMemory } from './body-memory.ts';
@@ -13,6 +14,8 @@ export const maxDepth = 32;
 export interface RequestBodyOptions {
   readonly maxBytes: number;
   readonly memory: BodyMemory;
+  /** The user's share of the memory for HTTP. */
+  readonly share: MemoryAccount;
   readonly quota: ClientQuota;
   readonly clock: Clock;
   /** A lock that all requests share, so that pipelined requests keep their order when they wait for the scheduler. */
@@ -65,7 +68,8 @@ export class RequestBody {
     const bytes = await this.bytes();
     if (bytes.length === 0) throw invalidRequestError('The body is empty. It must be JSON.');
     const { text, parsedBytes, elementCount } = await this.#runInOrder(decodeJson(bytes, limits));
-    this.#releases.push(await this.#options.memory.reserveParsed(parsedBytes + elementCount * bytesPerElement));
+    const { memory, share } = this.#options;
+    this.#releases.push(await memory.reserveParsed(share, parsedBytes + elementCount * bytesPerElement));
     return { text, elementCount };
   }
 

@@ -13,7 +13,7 @@ const freeLength = 128 * 1024;
 /** Copies of the JSON in memory: as a result, and in the text of the response. */
 const copies = 2;
 /** The part of the memory for HTTP above which the requests of a user wait. */
-const shareOfUser = 1 / 4;
+const shareOfUser = 1 / 6;
 /** All users together may always hold this much, so that one user cannot block the others on a small broker. */
 const minTotalBytes = 4 * copies * schemaLimits.maxPayloadBytes;
 
@@ -63,9 +63,10 @@ export class DecodedMemory {
     else user.held.set(request, bytes);
     user.bytes += added;
     this.#bytes += added;
-    if (added > 0) this.#memory.add(added);
+    const share = this.#memory.shareOf(request.user);
+    if (added > 0) share.add(added);
     else {
-      this.#memory.release(-added);
+      share.release(-added);
       this.#startWaiting();
     }
   }

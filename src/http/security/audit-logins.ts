@@ -51,8 +51,7 @@ function isNewLogin(connection: object, credential: string): boolean {
 }
 
 function mechanismOf(request: FastifyRequest): string {
-  const { authorization } = request.headers;
-  if (authorization === undefined) return 'HTTP certificate';
+  const { authorization = '' } = request.headers;
   if (ticketExpiryOf(request) !== undefined) return 'HTTP ticket';
   return /^bearer /i.test(authorization) ? 'HTTP Bearer' : 'HTTP Basic';
 }

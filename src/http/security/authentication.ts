@@ -3,16 +3,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { Clock } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ClientLogins } from '#security';
-import {
-  anonymous,
-  type ClientConnection,
-  certificateLogin,
-  connectionOf,
-  expiringLogin,
-  type LiveLogin,
-  permanentLogin,
-  usesSasl,
-} from '#transport';
+import { anonymous, connectionOf, expiringLogin, type HttpConnection, type LiveLogin, permanentLogin, usesSasl } from '#transport';
 import { HttpProblem, httpProblemOfErrorCode } from '../errors/problem.ts';
 import { ticketExpiryOf } from './accept-tickets.ts';
 
@@ -24,20 +15,22 @@ declare module 'fastify' {
 }
 
 const anonymousLogin = permanentLogin(anonymous);
+/** The caller of a probe or a static page on a listener that requires a login. It does not have the rights of `User:ANONYMOUS`. */
+const missingLogin: LiveLogin = { principal: anonymous, whyInvalid: () => 'This port requires a login' };
 
 /** Verifies the users of HTTP requests. @throws KafkaError SASL_AUTHENTICATION_FAILED */
 export type HttpLogins = Pick<ClientLogins, 'verifyPassword' | 'verifyToken'>;
 
 /**
- * Identifies the user of each HTTP request before its body is read. If Kafka clients must log in on a port, HTTP clients must log in too:
- * with a password (Basic), an access token (Bearer) or a client certificate. Browsers may add a remembered password to the requests of any
+ * Identifies the user of each HTTP request before its body is read. The listener decides, as for Kafka clients: a request has the login of
+ * its connection, or a password (Basic) or an access token (Bearer). Browsers may add a remembered password to the requests of any
  * web page, so `CrossSiteGuard` must check the origin first.
  */
 export function authenticateRequests(application: FastifyInstance, logins: HttpLogins | undefined, clock: Clock): void {
   application.decorateRequest('login');
   application.addHook('onRequest', (request, _reply, done) => {
-    request.login = anonymousLogin;
     const connection = connectionOf(request.socket);
+    request.login = connection === undefined || connection.ownLogin !== undefined ? anonymousLogin : missingLogin;
     if (connection === undefined || request.route?.needsLogin?.(request.headers) === false) {
       done();
       return;
@@ -46,7 +39,8 @@ export function authenticateRequests(application: FastifyInstance, logins: HttpL
     const identify = (login: LiveLogin): void => {
       request.login = ticketExpiresAt === undefined ? login : expiringLogin(login, 'ticket', ticketExpiresAt, clock);
       const reason = request.login.whyInvalid();
-      done(reason === undefined ? undefined : loginRequired(reason, request.headers));
+      if (reason !== undefined) done(loginRequired(reason, request.headers));
+      else done(connection.logIn(login) ? undefined : noPlaceError());
     };
     try {
       const login = findLogin(request.headers, connection, logins, ticketExpiresAt !== undefined);
@@ -67,20 +61,19 @@ export function acceptsLogins({ socket }: FastifyRequest): boolean {
 /** @param isRenewal whether this login was accepted before, as a ticket proves, so that it need not wait behind guesses @throws HttpProblem 400, 401 */
 function findLogin(
   headers: IncomingHttpHeaders,
-  connection: ClientConnection,
+  connection: HttpConnection,
   logins: HttpLogins | undefined,
   isRenewal: boolean,
 ): LiveLogin | Promise<LiveLogin> {
   const { authorization } = headers;
-  const { listener, certificateUser, principal, restricted } = connection;
-  if (authorization === undefined && !restricted) return connection.login ?? permanentLogin(principal);
+  const { listener, ownLogin } = connection;
+  if (authorization === undefined) {
+    if (ownLogin !== undefined) return ownLogin;
+    throw loginRequired('This port requires a login. Send a user and a password (curl --user NAME).', headers);
+  }
   if (!usesSasl(listener)) {
     // Reject the credentials instead of ignoring them. Otherwise, the user would believe that this port checks them.
     throw new HttpProblem(400, 'ILLEGAL_SASL_STATE', 'This port does not check passwords or tokens. Remove the Authorization header.');
-  }
-  if (authorization === undefined) {
-    if (certificateUser !== undefined) return certificateLogin(certificateUser, connection.peerCertificate!);
-    throw loginRequired('This port requires a login. Send a user and a password (curl --user NAME).', headers);
   }
   const [, scheme = '', credentials = ''] = /^(\w+) +(\S+) *$/.exec(authorization) ?? [];
   if (scheme.toLowerCase() === 'bearer') return logins!.verifyToken(credentials, connection);
@@ -91,6 +84,12 @@ function findLogin(
       headers,
     );
   return logins!.verifyPassword(user, password, connection, isRenewal);
+}
+
+function noPlaceError(): HttpProblem {
+  return new HttpProblem(503, 'OVERLOADED', 'This port has too many open connections (max.connections). Retry later.', {
+    headers: { connection: 'close' },
+  });
 }
 
 function toProblem(error: unknown, headers: IncomingHttpHeaders): Error {

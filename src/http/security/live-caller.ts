@@ -13,7 +13,7 @@ export interface LiveCaller {
    * @throws HttpProblem 401 or 403
    */
   authorize(operation: AclOperation, resource: Resource): void;
-  /** Whether a list may show a resource. Always true in a gateway, because the brokers filter their responses. */
+  /** Whether a list may show a resource. A gateway checks only the login, because the brokers filter their responses. */
   mayAsFilter(operation: AclOperation, resource: Resource): boolean;
 }
 
@@ -28,6 +28,6 @@ export function createLiveCaller(rights: ClientRights | undefined, login: LiveLo
         throw httpProblemOfException(error, 'read', 'this broker');
       }
     },
-    mayAsFilter: (operation, resource) => rights?.mayAsFilter(operation, resource) ?? true,
+    mayAsFilter: (operation, resource) => login?.whyInvalid() === undefined && (rights?.mayAsFilter(operation, resource) ?? true),
   };
 }

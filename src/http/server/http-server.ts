@@ -1,19 +1,23 @@
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { Socket } from 'node:net';
-import { connectionOf, type MemoryAccount } from '#transport';
+import { connectionOf } from '#transport';
 import { HttpProblem } from '../errors/problem.ts';
 import { type ProblemFormat, securityHeaders } from '../errors/problem-format.ts';
 import { hasStreamedBody } from '../request/streamed-bodies.ts';
 import { apiOfUrl } from '../route-table.ts';
 import type { HttpLimits } from './http-limits.ts';
-import { PipelinedRequests } from './pipelined-requests.ts';
+import { PipelinedRequests, type PipelineOptions } from './pipelined-requests.ts';
 
 /** Maximum size of the URL and the headers, as in nginx. A login proxy may send a token of 12 KiB twice: as a header and as a cookie. */
 const maxHeaderBytes = 32 * 1024;
 
 /** Creates the HTTP server. It does not listen on a port. Pass each socket to it with `server.emit('connection', socket)`. */
-export function createHttpServer(handle: RequestListener, { limits, memory }: { limits: HttpLimits; memory: MemoryAccount }): Server {
-  const requests = new PipelinedRequests(handle, memory);
+export function createHttpServer(
+  handle: RequestListener,
+  { limits, memory, clock }: Omit<PipelineOptions, 'handle'> & { limits: HttpLimits },
+): Server {
+  const pipelines = new WeakMap<object, PipelinedRequests>();
+  const addRequest: RequestListener = (request, response) => pipelines.get(request.socket)!.add(request, response);
   const server = createServer(
     {
       maxHeaderSize: maxHeaderBytes,
@@ -24,19 +28,20 @@ export function createHttpServer(handle: RequestListener, { limits, memory }: { 
       // Node's own response to a missing Host header has no body. The hooks of the routes reject such requests.
       requireHostHeader: false,
     },
-    requests.handle,
+    addRequest,
   );
+  server.on('connection', (socket) => pipelines.set(socket, new PipelinedRequests(socket, { handle, memory, clock })));
   server.setTimeout(limits.sendTimeoutMs, (socket) => {
     // A request may take longer than the timeout. Close only idle connections, and connections whose client does not read.
     const isUnread = socket.writableLength > 0;
     if (isUnread) connectionOf(socket)?.explainClose('unread HTTP response', 'has stopped reading its HTTP response');
-    if (isUnread || !requests.isBusy(socket)) socket.destroy();
+    if (isUnread || !pipelines.get(socket)?.isBusy) socket.destroy();
   });
   // Serve requests with an unknown Expect header. Node would respond with an empty 417.
-  server.on('checkExpectation', handle);
+  server.on('checkExpectation', addRequest);
   server.on('clientError', (error: MalformedRequest, socket) => {
     if (error.code === 'ERR_HTTP_REQUEST_TIMEOUT' && hasStreamedBody(socket as Socket)) return;
-    const [, url = requests.lastUrl(socket as Socket)] = /^[A-Z]+ (\S+)/.exec(error.rawPacket?.toString('latin1', 0, 200) ?? '') ?? [];
+    const [, url = pipelines.get(socket)?.lastUrl ?? ''] = /^[A-Z]+ (\S+)/.exec(error.rawPacket?.toString('latin1', 0, 200) ?? '') ?? [];
     rejectMalformedRequest(socket as Socket, error, apiOfUrl(url).problems);
   });
   return server;

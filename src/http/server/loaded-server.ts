@@ -32,6 +32,9 @@ import { defaultRetryTimeouts } from './retry-timeouts.ts';
 /** Memory budget of a process that runs no broker. */
 const defaultMemoryBytes = 256 * 1024 * 1024;
 
+/** Work for several clients has a share of the memory under this name, which no user can have. */
+const sharedServicesUser = '';
+
 /** The HTTP server of a listener, with its routes. */
 export interface LoadedServer {
   readonly server: Server;
@@ -75,7 +78,7 @@ function createContextFactory(
   closing: AbortSignal,
 ): (request: FastifyRequest, route: Route, reply: FastifyReply) => RouteContext {
   const retryTimeouts = { ...defaultRetryTimeouts, ...options.retryTimeouts };
-  const bodies = { maxBytes: limits.bodyBytes, memory: new BodyMemory({ memory, clock, limits }), parsing: new Semaphore(1), clock };
+  const bodies = { maxBytes: limits.bodyBytes, memory: new BodyMemory({ clock, limits }), parsing: new Semaphore(1), clock };
   const { broker } = backend;
   const decodedMemory = new DecodedMemory(memory);
   const registries = new Registries(broker, options.access?.schemaRegistry);
@@ -86,7 +89,7 @@ function createContextFactory(
     let services = shared.get(sharedCluster);
     if (services === undefined) {
       const cluster = new ClusterWithTimeouts(sharedCluster, retryTimeouts.leaderMs);
-      const tails = new TopicTails({ cluster, memory, closing });
+      const tails = new TopicTails({ cluster, memory: memory.shareOf(sharedServicesUser), closing });
       services = {
         producer: new MessageProducer({ cluster, broker, retryTimeouts }),
         tails,
@@ -105,6 +108,7 @@ function createContextFactory(
         : new ClientQuota(broker?.quotas, quotaClient, route.quota, clock);
     const { cluster, sharedCluster, hasSession } = backend.accessOf(client);
     const services = sharedServicesOf(sharedCluster);
+    const share = memory.shareOf(quota.user);
     return {
       cluster: new ClusterWithTimeouts(cluster, retryTimeouts.leaderMs),
       hasSession,
@@ -121,8 +125,8 @@ function createContextFactory(
       metrics,
       client,
       quota,
-      body: new RequestBody(request.raw, { ...bodies, quota }),
-      memory,
+      body: new RequestBody(request.raw, { ...bodies, quota, share }),
+      memory: share,
       decoded: new DecodedResults(decodedMemory, quota.user, reply.raw),
       log,
       tickets,

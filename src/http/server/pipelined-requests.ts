@@ -1,87 +1,119 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { getOrInsert } from '#platform';
-import { connectionOf, type MemoryAccount } from '#transport';
+import type { Clock } from '#platform';
+import { connectionOf, type HttpConnection, type MemoryAccount } from '#transport';
 import { rememberOrder } from '../request/connection-order.ts';
 import { onResponseEnd } from '../request/response-end.ts';
 
 /** Maximum number of requests of a connection that are handled at the same time, as for Kafka connections. */
 const maxRequestsInProgress = 5;
-/** Estimated memory of a request that waits. Node parses all requests that arrive together, so thousands can wait. */
-const waitingRequestBytes = 4096;
-/** Number of requests of a connection that may wait even while the memory is used up. They take as much as one small body. */
-const minWaitingRequests = 16;
+/** Estimated memory of the objects of a request, and of one header, without their text. */
+const [requestBytes, headerBytes] = [4096, 32];
+const endOfHeaders = Buffer.from('\r\n\r\n');
+/** The parser gets at least this much at a time, so that a body with many empty lines stays cheap. It fits only a few requests. */
+const minSliceBytes = 128;
 
-interface ConnectionRequests {
-  inProgress: number;
-  readonly waiting: (readonly [IncomingMessage, ServerResponse])[];
-  lastUrl: string;
-  /** The response to the last request, until it was sent. */
-  lastResponse: ServerResponse | undefined;
+export interface PipelineOptions {
+  readonly handle: RequestListener;
+  readonly memory: MemoryAccount;
+  readonly clock: Clock;
 }
 
 /**
- * Limits how many pipelined requests of an HTTP connection are handled at the same time. The next request starts only after a response was
- * sent, so a client that does not read its responses cannot fill the memory.
+ * The requests of one HTTP connection. Limits how many are handled at the same time: one until the connection has logged in, or while its
+ * user's memory is used up. The next request starts only after a response was sent, so a client that does not read cannot fill the memory.
+ *
+ * Node would parse everything that arrives, and one chunk can have thousands of requests. So this class stands between the socket and
+ * the parser, and stops reading at the limit.
  */
 export class PipelinedRequests {
-  readonly #handle: RequestListener;
-  readonly #memory: MemoryAccount;
-  readonly #connections = new WeakMap<Socket, ConnectionRequests>();
+  /** URL of the last request. Empty before the first one. */
+  lastUrl = '';
+  readonly #socket: Socket;
+  readonly #connection: HttpConnection | undefined;
+  readonly #options: PipelineOptions;
+  readonly #waiting: (readonly [IncomingMessage, ServerResponse])[] = [];
+  #inProgress = 0;
+  /** The last request, until its body has arrived and its response was sent. */
+  #lastRequest: IncomingMessage | undefined;
+  /** The response to the last request, until it was sent. */
+  #lastResponse: ServerResponse | undefined;
+  /** Memory of what was parsed since the connection was last idle. */
+  #parsedBytes = 0;
+  #isHeldBack = false;
 
-  constructor(handle: RequestListener, memory: MemoryAccount) {
-    this.#handle = handle;
-    this.#memory = memory;
+  /** Call it right after the HTTP server has got the socket. */
+  constructor(socket: Socket, options: PipelineOptions) {
+    this.#socket = socket;
+    this.#connection = connectionOf(socket);
+    this.#options = options;
+    const [parse] = socket.listeners('data') as ((bytes: Buffer) => void)[];
+    if (parse !== undefined) socket.off('data', parse).on('data', (bytes: Buffer) => this.#receive(bytes, parse));
   }
-
-  readonly handle: RequestListener = (request, response) => {
-    const { socket } = request;
-    const connection = getOrInsert(this.#connections, socket, () => this.#track(socket));
-    connection.lastUrl = request.url ?? '';
-    if (connection.lastResponse !== undefined) rememberOrder(request, connection.lastResponse);
-    connection.lastResponse = response;
-    if (connection.inProgress < maxRequestsInProgress) {
-      this.#start(connection, request, response);
-      return;
-    }
-    connection.waiting.push([request, response]);
-    this.#memory.add(waitingRequestBytes);
-    socket.pause();
-    if (!this.#memory.isFull || connection.waiting.length <= minWaitingRequests || socket.destroyed) return;
-    connectionOf(socket)?.explainClose(
-      'HTTP pipeline',
-      'has pipelined too many HTTP requests while the memory is used up. Send fewer at a time',
-    );
-    socket.destroy();
-  };
 
   /** Whether the connection has requests that are being handled. */
-  isBusy(socket: Socket): boolean {
-    return (this.#connections.get(socket)?.inProgress ?? 0) > 0;
+  get isBusy(): boolean {
+    return this.#inProgress > 0;
   }
 
-  /** URL of the last request on the connection. Empty before the first one. */
-  lastUrl(socket: Socket): string {
-    return this.#connections.get(socket)?.lastUrl ?? '';
+  /** Called for each request whose headers are parsed. */
+  add(request: IncomingMessage, response: ServerResponse): void {
+    this.lastUrl = request.url ?? '';
+    if (this.#lastResponse !== undefined) rememberOrder(request, this.#lastResponse);
+    this.#lastRequest = request;
+    this.#lastResponse = response;
+    this.#parsedBytes += requestBytes + request.rawHeaders.length * headerBytes;
+    if (this.#waiting.length === 0 && this.#hasRoom()) this.#start(request, response);
+    else this.#waiting.push([request, response]);
   }
 
-  #track(socket: Socket): ConnectionRequests {
-    const connection: ConnectionRequests = { inProgress: 0, waiting: [], lastUrl: '', lastResponse: undefined };
-    socket.once('close', () => this.#memory.release(connection.waiting.splice(0).length * waitingRequestBytes));
-    return connection;
+  #receive(bytes: Buffer, parse: (bytes: Buffer) => void): void {
+    const socket = this.#socket;
+    for (let start = 0; start < bytes.length && !socket.destroyed; ) {
+      const isBody = this.#lastRequest?.complete === false;
+      this.#isHeldBack = this.#waiting.length > 0 || !(isBody || this.#hasRoom());
+      // Node pauses the socket if a body or a response is not read. Its parser must not get bytes then.
+      if (this.#isHeldBack || socket.isPaused()) {
+        socket.pause().unshift(bytes.subarray(start));
+        break;
+      }
+      const found = bytes.indexOf(endOfHeaders, start + minSliceBytes);
+      const end = found < 0 ? bytes.length : found + endOfHeaders.length;
+      // Node discards the rest of a body after the response.
+      if (!isBody || this.isBusy) this.#parsedBytes += end - start;
+      parse(bytes.subarray(start, end));
+      start = end;
+    }
+    this.#connection?.count(this.#parsedBytes);
   }
 
-  #start(connection: ConnectionRequests, request: IncomingMessage, response: ServerResponse): void {
-    connection.inProgress++;
-    onResponseEnd(response, () => {
-      connection.inProgress--;
-      if (connection.lastResponse === response) connection.lastResponse = undefined;
-      const next = connection.waiting.shift();
-      if (next === undefined) return;
-      this.#memory.release(waitingRequestBytes);
-      if (connection.waiting.length === 0) request.socket.resume();
-      this.#start(connection, ...next);
-    });
-    this.#handle(request, response);
+  #hasRoom(): boolean {
+    if (this.#inProgress === 0) return true;
+    const user = this.#connection === undefined ? '' : this.#connection.user;
+    return user !== undefined && this.#inProgress < maxRequestsInProgress && !this.#options.memory.shareOf(user).isFull;
+  }
+
+  #start(request: IncomingMessage, response: ServerResponse): void {
+    const connection = this.#connection;
+    this.#inProgress++;
+    onResponseEnd(response, () => this.#end(response));
+    // Count the response a tick after it was written. By then, the system has taken all of it from a client that reads.
+    if (connection !== undefined && connection.user === undefined)
+      response.once('prefinish', () => void this.#options.clock.nextTurn().then(() => connection.count()));
+    this.#options.handle(request, response);
+  }
+
+  #end(response: ServerResponse): void {
+    this.#inProgress--;
+    if (this.#lastResponse === response) {
+      this.#lastResponse = undefined;
+      if (this.#lastRequest?.complete) this.#lastRequest = undefined;
+      this.#connection?.count((this.#parsedBytes = 0));
+    }
+    if (this.#socket.destroyed) return;
+    while (this.#waiting.length > 0 && this.#hasRoom()) this.#start(...this.#waiting.shift()!);
+    if (!this.#isHeldBack) return;
+    this.#isHeldBack = false;
+    this.#socket.resume();
   }
 }

@@ -133,12 +133,8 @@ export class ProcessConnection extends ConnectionEvents implements Connection {
     return socket;
   }
 
-  startTls(server: TlsServer, unread: Buffer): boolean {
-    return this.#inner?.startTls(server, unread) ?? false;
-  }
-
-  get hasCompletedTls(): boolean {
-    return this.#inner?.hasCompletedTls === true;
+  startTls(server: TlsServer, unread: Buffer, onSecure?: () => void): boolean {
+    return this.#inner?.startTls(server, unread, onSecure) ?? false;
   }
 
   get peerCertificate(): PeerCertificate | undefined {

@@ -18,7 +18,6 @@ export class NodeConnection extends ConnectionEvents implements Connection {
   readonly remote: Address;
   readonly lookup: HostLookup | undefined;
   readonly sendsFiles = true;
-  hasCompletedTls = false;
   peerCertificate: PeerCertificate | undefined;
   /** After {@link startTls}, the TLS socket. */
   #socket: Socket;
@@ -133,16 +132,16 @@ export class NodeConnection extends ConnectionEvents implements Connection {
     return this.#release(unread);
   }
 
-  startTls(server: TlsServer, unread: Buffer): boolean {
+  startTls(server: TlsServer, unread: Buffer, onSecure?: () => void): boolean {
     const socket = this.#release(unread);
     server.accept(socket, {
       onSecure: (secured, certificate) => {
-        this.hasCompletedTls = true;
         this.peerCertificate = certificate;
         this.#socket = secured;
         this.#listen(secured);
         if (this.#paused) secured.pause();
         if (this.#data !== undefined) secured.on('data', this.#onData);
+        onSecure?.();
       },
       onFailed: (error) => {
         this.#onError(error);

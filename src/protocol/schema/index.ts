@@ -23,7 +23,7 @@ export {
   uint32,
   uuid,
 } from './fields.ts';
-export { InputMeter } from './input-meter.ts';
+export { type InputLimits, InputMeter, maxInputLimits } from './input-meter.ts';
 export {
   type Api,
   type DecodedOf,

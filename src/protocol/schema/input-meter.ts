@@ -2,17 +2,19 @@ import { crc32 } from 'node:zlib';
 import { InputLimitError } from './protocol-error.ts';
 import { maxBytesOfKind, type StringKind } from './string-kinds.ts';
 
-/** Maximum number of list elements and tagged fields in a message. Clients send far fewer. */
-const defaultMaxElements = 100_000;
-/** Maximum length of all strings of a message together, in characters. */
-const maxTextLength = 8 * 1024 * 1024;
+/** What a message may decode to. */
+export interface InputLimits {
+  /** Maximum number of list elements and tagged fields. */
+  readonly maxElements: number;
+  /** Maximum length of all strings together, in characters. */
+  readonly maxTextLength: number;
+}
+
+/** The limits of a broker with enough memory. Clients send far less. */
+export const maxInputLimits: InputLimits = { maxElements: 100_000, maxTextLength: 8 * 1024 * 1024 };
+
 /** Ids up to this length are short. They do not reduce the number of elements that a message may have. */
 const maxShortIdLength = 256;
-/**
- * Maximum product of the number of elements and the length of the longest id. Handlers repeat an id for each element: in map keys, records
- * and error messages. They also compare long ids with each other, because V8 hashes a string above 16,383 characters only by its length.
- */
-const maxRepeatedIdLength = 4 * 1024 * 1024;
 /** Estimated memory of a list element: the decoded object, and the item for it in the response. */
 const elementBytes = 256;
 
@@ -23,14 +25,16 @@ const elementBytes = 256;
 export class InputMeter {
   /** The topic names that are too long, by the stand-ins that replace them in the decoded message. Responses contain the original names. */
   originalNames: Map<string, string> | undefined;
-  readonly #maxElements: number;
+  /** Whether the decoded message refers to the bytes of its frame. */
+  hasByteFields = false;
+  readonly #limits: InputLimits;
   #elements = 0;
   #textLength = 0;
   /** Length by which the longest id exceeds a short one. */
   #longIdLength = 0;
 
-  constructor(maxElements = defaultMaxElements) {
-    this.#maxElements = maxElements;
+  constructor(limits = maxInputLimits) {
+    this.#limits = limits;
   }
 
   /** Estimated memory for the decoded message and for handling it. Byte fields do not count, because they are views of the frame. */
@@ -41,7 +45,8 @@ export class InputMeter {
   /** Counts the elements of a list before they are decoded. @throws InputLimitError if the message has too many */
   addElements(count: number): void {
     this.#elements += count;
-    if (this.#elements > this.#maxElements) throw new InputLimitError(`the message has more than ${this.#maxElements} list elements`);
+    const { maxElements } = this.#limits;
+    if (this.#elements > maxElements) throw new InputLimitError(`the message has more than ${maxElements} list elements`);
     this.#checkRepeatedIds();
   }
 
@@ -52,6 +57,7 @@ export class InputMeter {
    */
   addString(kind: StringKind, text: string): string {
     this.#textLength += text.length;
+    const { maxTextLength } = this.#limits;
     if (this.#textLength > maxTextLength)
       throw new InputLimitError(`the strings of the message have more than ${maxTextLength} characters`);
     if (kind === 'topicName') return text.length > maxBytesOfKind.topicName ? this.#replaceName(text) : text;
@@ -69,7 +75,13 @@ export class InputMeter {
     return standIn;
   }
 
+  /**
+   * Limits the product of the number of elements and the length of the longest id. Handlers repeat an id for each element: in map keys,
+   * records and error messages. They also compare long ids with each other, because V8 hashes a string above 16,383 characters only by its
+   * length.
+   */
   #checkRepeatedIds(): void {
+    const maxRepeatedIdLength = this.#limits.maxTextLength / 2;
     if (this.#elements * this.#longIdLength <= maxRepeatedIdLength) return;
     const allowed = Math.floor(maxRepeatedIdLength / this.#longIdLength);
     const length = maxShortIdLength + this.#longIdLength;

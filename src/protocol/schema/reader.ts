@@ -140,6 +140,7 @@ export class Reader {
   /** Returns the next `length` bytes as a view of the buffer. */
   view(length: number): Buffer {
     const start = this.#take(length);
+    if (this.meter !== undefined) this.meter.hasByteFields = true;
     return this.buffer.subarray(start, start + length);
   }
 

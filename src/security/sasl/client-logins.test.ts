@@ -47,6 +47,7 @@ function createLogins(changed: Partial<SaslSettings> = {}, brokers = noBrokers):
   const listener = {
     settings: { ...settings, ...changed },
     createServer: (_mechanism: string, limits: LoginLimits) => new PlainServer({ limits, verify: verifyPassword }),
+    acceptsPasswords: true,
     verifyPassword,
     validateToken: async () => undefined,
   };

@@ -1,5 +1,5 @@
 import type { ScramCredentialsImage } from '#metadata';
-import { type Clock, sleep } from '#platform';
+import { type Clock, networkOf, sleep } from '#platform';
 import { type ErrorName, KafkaError } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
@@ -16,9 +16,8 @@ import {
 } from '#transport';
 import type { AuditLog } from '../audit-log.ts';
 import type { BrokerAuthenticator, RequiredLogin } from '../broker-authenticator.ts';
-import { networkOf } from '../ip-address.ts';
-import type { ListenerLogins } from './listener-logins.ts';
 import { type LoginAttempt, LoginLimiter, TooManyLoginsError } from './login-limiter.ts';
+import type { LoginPolicy } from './login-policy.ts';
 import { LoginSlots } from './login-slots.ts';
 import { PasswordSessions } from './password-sessions.ts';
 import { type LoginLimits, loginError, type SaslServer, type SaslStep, userPrincipal, type VerifiedUser } from './sasl-server.ts';
@@ -34,8 +33,11 @@ export interface ClientLoginsOptions {
   readonly audit: Pick<AuditLog, 'login' | 'failedLogin'>;
   readonly brokers: Pick<BrokerAuthenticator, 'selectMechanism' | 'hasSelectedMechanism' | 'authenticate'>;
   /** The listeners on which clients must log in, by name. */
-  readonly listeners: ReadonlyMap<string, Pick<ListenerLogins, keyof ListenerLogins>>;
+  readonly listeners: ReadonlyMap<string, Pick<LoginPolicy, keyof LoginPolicy>>;
 }
+
+/** The connection of an HTTP request with a password or token. */
+export type LoginSource = Pick<ClientConnection, 'listener' | 'remote' | 'signal'>;
 
 /** A login in progress. */
 interface Login {
@@ -160,18 +162,19 @@ export class ClientLogins {
    * @param isRenewal whether the client has logged in with this password before, as a ticket proves
    * @throws KafkaError SASL_AUTHENTICATION_FAILED; TooManyLoginsError
    */
-  async verifyPassword(user: string, password: string, connection: ClientConnection, isRenewal = false): Promise<LiveLogin> {
-    const { listener, remote } = connection;
+  async verifyPassword(user: string, password: string, connection: LoginSource, isRenewal = false): Promise<LiveLogin> {
+    const { listener, remote, signal } = connection;
     const { clock, listeners } = this.#options;
     const logins = listeners.get(listener.name)!;
     const startedAt = clock.monotonic();
     try {
-      const attempt = { user, password, source: networkOf(remote.host), connection, isRenewal };
+      if (!logins.acceptsPasswords) throw loginError('This listener accepts no passwords, only access tokens (OAUTHBEARER)');
+      const attempt = { user, password, source: networkOf(remote.host), connection, isRenewal, signal };
       const verified = await this.#limit(attempt, (schedule) => logins.verifyPassword(user, password, schedule));
       if (verified === undefined) throw loginError('The user name or password is wrong');
       return this.#passwordSessions.loginOf(verified);
     } catch (error) {
-      throw await this.#fail(error, { user, mechanism: 'HTTP Basic' }, remote.host, startedAt, logins);
+      throw await this.#fail(error, { user, mechanism: 'HTTP Basic' }, connection, startedAt, logins);
     }
   }
 
@@ -179,8 +182,8 @@ export class ClientLogins {
    * Verifies the access token of an HTTP request.
    * @throws KafkaError SASL_AUTHENTICATION_FAILED
    */
-  async verifyToken(token: string, { listener, remote }: ClientConnection): Promise<LiveLogin> {
-    const logins = this.#options.listeners.get(listener.name)!;
+  async verifyToken(token: string, connection: LoginSource): Promise<LiveLogin> {
+    const logins = this.#options.listeners.get(connection.listener.name)!;
     const startedAt = this.#options.clock.monotonic();
     const valid = await logins.validateToken(token);
     if (valid !== undefined)
@@ -190,7 +193,7 @@ export class ClientLogins {
         ? 'This listener accepts no access tokens: OAUTHBEARER is not enabled'
         : 'The access token is invalid',
     );
-    throw await this.#fail(error, { user: undefined, mechanism: 'HTTP Bearer' }, remote.host, startedAt, logins);
+    throw await this.#fail(error, { user: undefined, mechanism: 'HTTP Bearer' }, connection, startedAt, logins);
   }
 
   /** Ends the sessions of users who were removed or got a new password. Called with each new metadata image. */
@@ -207,7 +210,8 @@ export class ClientLogins {
         const network = networkOf(connection.remote.host);
         // A known broker gets its own queue, so that strangers at its address cannot keep it out of the cluster.
         const sender = !isRenewal && this.#limiter.delays(claim.user, network) ? await kind.ofBroker?.findSender() : undefined;
-        return this.#limit({ ...claim, source: sender === undefined ? network : `${sender.host}:${sender.port}`, isRenewal }, check);
+        const source = sender === undefined ? network : `${sender.host}:${sender.port}`;
+        return this.#limit({ ...claim, source, isRenewal, signal: connection.signal }, check);
       },
     };
     const server =
@@ -250,7 +254,7 @@ export class ClientLogins {
       this.#logins.delete(connection);
       connection.closeAfterResponses();
       const listener = this.#options.listeners.get(connection.listener.name)!;
-      throw await this.#fail(error, login, connection.remote.host, startedAt, listener);
+      throw await this.#fail(error, login, connection, startedAt, listener);
     }
   }
 
@@ -291,16 +295,16 @@ export class ClientLogins {
   async #fail(
     error: unknown,
     { user, mechanism }: Pick<Login, 'user' | 'mechanism'>,
-    host: string,
+    { remote: { host }, signal }: LoginSource,
     startedAt: number,
-    { settings }: Pick<ListenerLogins, 'settings'>,
+    { settings }: Pick<LoginPolicy, 'settings'>,
   ): Promise<unknown> {
     const { clock, audit } = this.#options;
     if (!(error instanceof KafkaError)) return error;
     if (error.errorName !== 'SASL_AUTHENTICATION_FAILED' && !(error instanceof TooManyLoginsError)) return error;
     this.counts.failed += 1;
     audit.failedLogin({ ...(user !== undefined && { user }), host, mechanism, reason: error.message });
-    await sleep(clock, Math.max(0, settings.failureDelayMs - (clock.monotonic() - startedAt)));
+    await sleep(clock, Math.max(0, settings.failureDelayMs - (clock.monotonic() - startedAt)), signal);
     return error;
   }
 

@@ -29,6 +29,8 @@ export interface LoginAttempt {
   readonly connection?: object;
   /** Whether the client has logged in as this user before, and cannot use this attempt to try further passwords. It does not wait. */
   readonly isRenewal?: boolean;
+  /** Aborts when the client's connection is closed. The attempt then leaves its queues, because no budget counts its memory any longer. */
+  readonly signal?: AbortSignal;
 }
 
 /** Checks a password. Returns undefined or throws if the login fails. */
@@ -59,14 +61,14 @@ export class LoginLimiter {
    * Calls `check` when it is the turn of this attempt, and returns its result.
    * @throws TooManyLoginsError if the queue is full, or the wait is too long
    */
-  async run<T>({ user, password, source, connection, isRenewal }: LoginAttempt, check: PasswordCheck<T>): Promise<T | undefined> {
+  async run<T>({ user, password, source, connection, isRenewal, signal }: LoginAttempt, check: PasswordCheck<T>): Promise<T | undefined> {
     const guess = password === undefined ? undefined : hash('sha256', `${user.length} ${user}${password}`);
     const isRepeated = connection !== undefined && guess !== undefined && this.#accepted.get(connection) === guess;
     // A proxy sends the requests of many clients on one connection. Each of them could otherwise compare guesses with the accepted password.
     if (connection !== undefined && !isRepeated) this.#accepted.delete(connection);
     let result: T | undefined;
     try {
-      result = await (isRenewal || isRepeated ? check() : this.#queueOf(user, source).run(guess, check));
+      result = await (isRenewal || isRepeated ? check() : this.#queueOf(user, source).run(guess, check, signal));
       return result;
     } finally {
       if (connection !== undefined && result === undefined) this.#accepted.delete(connection);
@@ -118,12 +120,8 @@ class LoginQueue {
     return this.#waiting.length > 0 || this.#nextTokenAt() > this.#clock.monotonic();
   }
 
-  async run<T>(guess: string | undefined, check: PasswordCheck<T>): Promise<T | undefined> {
-    if (this.#waiting.length >= this.#limits.maxLength) throw new TooManyLoginsError();
-    await new Promise<void>((resolve, reject) => {
-      this.#waiting.push({ queuedAt: this.#clock.monotonic(), resolve, reject });
-      this.#advance();
-    });
+  async run<T>(guess: string | undefined, check: PasswordCheck<T>, signal: AbortSignal | undefined): Promise<T | undefined> {
+    await this.#waitForTurn(signal);
     let result: T | undefined;
     try {
       result = await check();
@@ -134,6 +132,26 @@ class LoginQueue {
       if (result === undefined) this.#countFailure(guess);
       this.#advance();
     }
+  }
+
+  /** @throws TooManyLoginsError */
+  #waitForTurn(signal: AbortSignal | undefined): Promise<void> {
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const waiter = { queuedAt: this.#clock.monotonic(), resolve, reject };
+    const leave = () => {
+      const index = this.#waiting.indexOf(waiter);
+      if (index >= 0) this.#waiting.splice(index, 1);
+      reject(new TooManyLoginsError());
+      this.#advance();
+    };
+    if (signal?.aborted || this.#waiting.length >= this.#limits.maxLength) leave();
+    else {
+      this.#waiting.push(waiter);
+      this.#advance();
+    }
+    if (this.#waiting.at(-1) !== waiter) return promise;
+    signal?.addEventListener('abort', leave);
+    return promise.finally(() => signal?.removeEventListener('abort', leave));
   }
 
   /** A queue is throttled while wrong passwords have taken more than half of its tokens. */

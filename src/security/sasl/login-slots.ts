@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { type Clock, getOrInsert, type Timer } from '#platform';
+import { type Clock, getOrInsert } from '#platform';
 import { type LoginAttempt, TooManyLoginsError } from './login-limiter.ts';
 
 /** Maximum wait for a slot. kafkajs and the Java client wait as long for their first login. */
@@ -13,7 +13,6 @@ export interface LoginSlotsOptions {
 }
 
 interface Waiter {
-  readonly timeout: Timer;
   start(): void;
 }
 
@@ -34,11 +33,11 @@ export class LoginSlots {
   }
 
   /** Runs `work` in a slot. @throws TooManyLoginsError if no slot is free in time */
-  async run<T>({ source, user: name }: Pick<LoginAttempt, 'source' | 'user'>, work: () => Promise<T>): Promise<T> {
+  async run<T>({ source, user: name, signal }: Pick<LoginAttempt, 'source' | 'user' | 'signal'>, work: () => Promise<T>): Promise<T> {
     // A client may send a name of 512 KiB.
     const user = hash('sha256', name);
     if (this.#hasSlotFor(user)) this.#running.push(user);
-    else await this.#wait(source, user);
+    else await this.#wait(source, user, signal);
     try {
       return await work();
     } finally {
@@ -52,15 +51,23 @@ export class LoginSlots {
     return this.#running.length < slots && this.#running.filter((other) => other === user).length < slotsPerUser;
   }
 
-  #wait(source: string, user: string): Promise<void> {
-    return new Promise((start, reject) => {
-      const timeout = this.#options.clock.after(maxWaitMs, () => {
+  #wait(source: string, user: string, signal: AbortSignal | undefined): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const stopWaiting = () => {
+        timeout.cancel();
+        signal?.removeEventListener('abort', giveUp);
         this.#remove(source, user, waiter);
+      };
+      const giveUp = () => {
+        stopWaiting();
         reject(new TooManyLoginsError());
-      });
-      const waiter = { timeout, start };
+      };
+      const timeout = this.#options.clock.after(maxWaitMs, giveUp);
+      const waiter = { start: () => resolve(stopWaiting()) };
       const users = getOrInsert(this.#waiting, source, () => new Map());
       getOrInsert(users, user, () => new Set()).add(waiter);
+      if (signal?.aborted) giveUp();
+      else signal?.addEventListener('abort', giveUp);
     });
   }
 
@@ -71,9 +78,7 @@ export class LoginSlots {
         const waiter = waiters.values().next().value!;
         moveToEnd(users, user);
         moveToEnd(this.#waiting, source);
-        this.#remove(source, user, waiter);
         this.#running.push(user);
-        waiter.timeout.cancel();
         waiter.start();
         return;
       }

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import type { ScramCredentialsImage } from '#metadata';
-import { SeededRandom } from '#platform';
+import { SeededRandom, Semaphore } from '#platform';
 import { PasswordVerifier } from './password-verifier.ts';
 import * as scramProof from './scram-proof.ts';
 import { scramUsers } from './testing.ts';
@@ -9,7 +9,9 @@ const alice = { type: 'User', name: 'alice' };
 const unlimited = <T>(derive: () => Promise<T>) => derive();
 
 function createVerifier(credentials: () => Promise<ScramCredentialsImage>, staticUsers: Record<string, string> = {}): PasswordVerifier {
-  return new PasswordVerifier({ random: new SeededRandom(1), staticUsers: new Map(Object.entries(staticUsers)), credentials });
+  const credentialsOf = async (user: string) =>
+    [...((await credentials()).of(user) ?? [])].map(([mechanism, credential]) => ({ mechanism, credential, isStatic: false }));
+  return new PasswordVerifier({ random: new SeededRandom(1), staticUsers: new Map(Object.entries(staticUsers)), credentialsOf });
 }
 
 test('users of the JAAS settings and SCRAM users log in with their passwords only', async () => {
@@ -32,8 +34,9 @@ test('a valid password needs one key derivation, until it changes', async () => 
   const derivations = vi.spyOn(scramProof, 'isScramPassword');
   let credentials = await scramUsers({ alice: 'old' });
   const verifier = createVerifier(async () => credentials);
+  const slot = new Semaphore(1);
 
-  await Promise.all([verifier.verify('alice', 'old', unlimited), verifier.verify('alice', 'old', unlimited)]);
+  await Promise.all([1, 2].map(() => verifier.verify('alice', 'old', (derive) => slot.run(derive))));
   await verifier.verify('alice', 'old', unlimited);
   expect(derivations).toHaveBeenCalledTimes(1);
 

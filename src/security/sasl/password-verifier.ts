@@ -1,22 +1,29 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import { minScramIterations, type ScramCredential, type ScramCredentialsImage } from '#metadata';
-import { BoundedMap, InFlight, type Random } from '#platform';
+import { minScramIterations, type ScramCredential, type ScramMechanism } from '#metadata';
+import { BoundedMap, type Random } from '#platform';
 import { type ScheduleDerivation, userPrincipal, type VerifiedUser } from './sasl-server.ts';
 import { isScramPassword } from './scram-proof.ts';
 
 const maxRememberedPasswords = 10_000;
 
+/** A SCRAM credential with which a password may be compared. */
+export interface Candidate {
+  readonly mechanism: ScramMechanism;
+  readonly credential: ScramCredential;
+  /** Whether the credential is from the settings of the broker, so that changes to the cluster's users do not end the login. */
+  readonly isStatic: boolean;
+}
+
 export interface PasswordVerifierOptions {
   readonly random: Random;
   /** Users and passwords in the JAAS settings of the listener. */
   readonly staticUsers: ReadonlyMap<string, string>;
-  /** The SCRAM credentials of the cluster, as soon as this broker has read them. */
-  credentials(): Promise<ScramCredentialsImage>;
+  /** The SCRAM credentials of a user that the listener accepts, as soon as this broker has read them. */
+  credentialsOf(user: string): Promise<readonly Candidate[]>;
 }
 
 /**
- * Verifies the passwords that clients send with PLAIN or HTTP Basic. Users are those in the JAAS settings, and all SCRAM users of the
- * cluster.
+ * Verifies the passwords that clients send with PLAIN or HTTP Basic. `LoginPolicy` decides which users and credentials count.
  *
  * Deriving the keys takes milliseconds, which is too long for every HTTP request. The verifier therefore remembers valid passwords as keyed
  * hashes. A remembered password is valid until the credential changes.
@@ -26,7 +33,6 @@ export class PasswordVerifier {
   readonly #hashKey: Buffer;
   /** The stored key to which a password belongs, by the hash of user and password. */
   readonly #remembered = new BoundedMap<string, Buffer>(maxRememberedPasswords);
-  readonly #pending = new InFlight<Buffer | undefined>();
 
   constructor(options: PasswordVerifierOptions) {
     this.#options = options;
@@ -39,24 +45,22 @@ export class PasswordVerifier {
     const staticPassword = this.#options.staticUsers.get(user);
     if (staticPassword !== undefined && timingSafeEqual(hash, this.#hash(user, staticPassword))) return { principal: userPrincipal(user) };
     const key = hash.toString('base64');
-    const storedKey = await this.#pending.join(() => this.#findStoredKey(user, password, key, schedule), key);
-    return storedKey && { principal: userPrincipal(user), storedKey };
+    const candidates = await this.#options.credentialsOf(user);
+    const recall = () => candidates.find(({ credential }) => this.#remembered.get(key)?.equals(credential.storedKey));
+    // Another login with this password may derive the keys while this one waits for its turn.
+    const found = recall() ?? (await schedule(async () => recall() ?? this.#derive(password, key, candidates)));
+    return found && { principal: userPrincipal(user), ...(!found.isStatic && { storedKey: found.credential.storedKey }) };
   }
 
-  /** Returns the stored key of the SCRAM credential with this password. */
-  async #findStoredKey(user: string, password: string, key: string, schedule: ScheduleDerivation): Promise<Buffer | undefined> {
-    const credentials = (await this.#options.credentials()).of(user);
-    const remembered = this.#remembered.get(key);
-    for (const { storedKey } of credentials?.values() ?? []) if (remembered?.equals(storedKey)) return storedKey;
-    return schedule(async () => {
-      // For an unknown user, take as long as for a known one.
-      for (const [mechanism, credential] of credentials ?? [['SCRAM-SHA-512', unknownUser] as const]) {
-        if (!(await isScramPassword(password, mechanism, credential))) continue;
-        this.#remembered.set(key, credential.storedKey);
-        return credential.storedKey;
-      }
-      return undefined;
-    });
+  /** Returns the credential with this password, and remembers it. */
+  async #derive(password: string, key: string, candidates: readonly Candidate[]): Promise<Candidate | undefined> {
+    // For an unknown user, take as long as for a known one.
+    for (const candidate of candidates.length > 0 ? candidates : [unknownUser]) {
+      if (!(await isScramPassword(password, candidate.mechanism, candidate.credential))) continue;
+      this.#remembered.set(key, candidate.credential.storedKey);
+      return candidate;
+    }
+    return undefined;
   }
 
   #hash(user: string, password: string): Buffer {
@@ -64,9 +68,8 @@ export class PasswordVerifier {
   }
 }
 
-const unknownUser: ScramCredential = {
-  salt: Buffer.alloc(16),
-  storedKey: Buffer.alloc(64),
-  serverKey: Buffer.alloc(64),
-  iterations: minScramIterations,
+const unknownUser: Candidate = {
+  mechanism: 'SCRAM-SHA-512',
+  credential: { salt: Buffer.alloc(16), storedKey: Buffer.alloc(64), serverKey: Buffer.alloc(64), iterations: minScramIterations },
+  isStatic: false,
 };

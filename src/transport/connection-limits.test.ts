@@ -40,6 +40,7 @@ test('a broker can connect above max.connections, even while clients keep openin
   broker.receive(authentication);
   for (let attempt = 0; attempt < 50; attempt++) network.accept();
   requests[0]!.connection.principal = brokerPrincipal(2);
+  requests[0]!.connection.hasLoggedIn = true;
   requests[0]!.respond([Buffer.from('authenticated')]);
   await settlePromises();
   for (let attempt = 0; attempt < 100; attempt++) network.accept();

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { MemoryAccount } from './memory-budget.ts';
+import { MemoryAccount } from './memory-account.ts';
 import { settlePromises } from './testing.ts';
 
 const MiB = 1024 * 1024;
@@ -50,4 +50,28 @@ test('a canceled reservation uses no memory, even if it was granted already', as
 
   expect(account.usedBytes).toBe(0);
   expect(account.waitingCount).toBe(0);
+});
+
+test.each([1 * MiB, 100 * MiB])('whatever one user holds or waits for, another can reserve for a request of %i bytes', (bytes) => {
+  const account = new MemoryAccount(12 * MiB);
+  const [greedy, other] = [account.shareOf('greedy'), account.shareOf('other')];
+  for (let count = 0; count < 100; count++) greedy.reserve(count % 2 === 0 ? MiB : 4 * MiB, () => {});
+  greedy.add(100 * MiB);
+
+  expect([other.isFull, other.waitingCount]).toEqual([false, 0]);
+  expect(other.reserve(other.chargeFor(bytes), never)).toBeUndefined();
+});
+
+test('users together stay within the account, and take turns when memory is released', async () => {
+  const account = new MemoryAccount(12 * MiB);
+  const granted: string[] = [];
+  const holders = [account.shareOf('a'), account.shareOf('b')];
+  for (const holder of holders) holder.add(6 * MiB);
+  for (const user of ['c', 'c', 'c', 'd']) account.shareOf(user).reserve(MiB, () => granted.push(user));
+  expect([granted, holders[0]!.waitingCount]).toEqual([[], 4]);
+
+  holders[0]!.release(3 * MiB);
+  await settlePromises();
+
+  expect([granted, account.usedBytes]).toEqual([['c', 'd', 'c'], 12 * MiB]);
 });

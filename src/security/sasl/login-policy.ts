@@ -4,14 +4,14 @@ import { type ListenerSecurity, usesTls } from '#transport';
 import type { BrokerLogin } from '../broker-login.ts';
 import { createScramCredential } from '../scram.ts';
 import { OAuthServer } from './oauth-server.ts';
-import { PasswordVerifier } from './password-verifier.ts';
+import { type Candidate, PasswordVerifier } from './password-verifier.ts';
 import { PlainServer } from './plain-server.ts';
 import type { LoginLimits, SaslServer, ScheduleDerivation, VerifiedUser } from './sasl-server.ts';
 import type { SaslMechanism, SaslSettings } from './sasl-settings.ts';
 import { ScramServer } from './scram-server.ts';
 import { TokenValidator, type ValidToken } from './token-validator.ts';
 
-export interface ListenerLoginsOptions {
+export interface LoginPolicyOptions {
   readonly listener: ListenerSecurity;
   readonly settings: SaslSettings;
   /**
@@ -27,22 +27,25 @@ export interface ListenerLoginsOptions {
   credentials(): Promise<ScramCredentialsImage>;
 }
 
-/** The users and SASL mechanisms of one listener. */
-export class ListenerLogins {
+/**
+ * Decides which passwords and tokens log in on one listener with SASL. Kafka's protocol and HTTP both ask it. HTTP has no mechanisms, so
+ * it accepts a credential exactly if one of the enabled mechanisms would.
+ */
+export class LoginPolicy {
   readonly settings: SaslSettings;
-  readonly #options: ListenerLoginsOptions;
+  readonly #options: LoginPolicyOptions;
   readonly #passwords: PasswordVerifier;
   readonly #tokens: TokenValidator | undefined;
   #brokerCredential: Promise<ScramCredential> | undefined;
 
-  constructor(options: ListenerLoginsOptions) {
+  constructor(options: LoginPolicyOptions) {
     const { listener, settings, log, brokerLogin } = options;
     this.settings = settings;
     this.#options = options;
-    const staticUsers = new Map(settings.staticUsers);
-    const account = brokerLogin?.sasl.mechanism === 'PLAIN' ? brokerLogin.account : undefined;
+    const staticUsers = new Map(settings.mechanisms.includes('PLAIN') ? settings.staticUsers : []);
+    const account = brokerLogin?.sasl.mechanism === 'PLAIN' && settings.mechanisms.includes('PLAIN') ? brokerLogin.account : undefined;
     if (account !== undefined && !staticUsers.has(account.user)) staticUsers.set(account.user, account.password);
-    this.#passwords = new PasswordVerifier({ ...options, staticUsers });
+    this.#passwords = new PasswordVerifier({ random: options.random, staticUsers, credentialsOf: (user) => this.#credentialsOf(user) });
     this.#tokens = settings.tokens === undefined ? undefined : new TokenValidator({ ...options, settings: settings.tokens });
     if (settings.mechanisms.includes('PLAIN') && !usesTls(listener))
       log.warn({}, `clients of listener ${listener.name} can send passwords unencrypted, because it uses PLAIN without TLS`);
@@ -65,12 +68,33 @@ export class ListenerLogins {
     });
   }
 
-  verifyPassword(user: string, password: string, schedule: ScheduleDerivation): Promise<VerifiedUser | undefined> {
-    return this.#passwords.verify(user, password, schedule);
+  /** Whether any enabled mechanism uses passwords. */
+  get acceptsPasswords(): boolean {
+    return this.settings.mechanisms.some((mechanism) => mechanism !== 'OAUTHBEARER');
+  }
+
+  /** Returns undefined unless an enabled mechanism accepts this user with this password. */
+  async verifyPassword(user: string, password: string, schedule: ScheduleDerivation): Promise<VerifiedUser | undefined> {
+    return password === '' ? undefined : this.#passwords.verify(user, password, schedule);
   }
 
   async validateToken(token: string): Promise<ValidToken | undefined> {
     return this.#tokens?.validate(token);
+  }
+
+  /** PLAIN accepts every SCRAM credential of the cluster. A SCRAM mechanism accepts only its own, or that of this broker's login instead. */
+  async #credentialsOf(user: string): Promise<Candidate[]> {
+    const { mechanisms } = this.settings;
+    const stored = await this.#options.credentials();
+    const candidates: Candidate[] = [];
+    for (const mechanism of ['SCRAM-SHA-512', 'SCRAM-SHA-256'] as const) {
+      const own = mechanisms.includes(mechanism) ? await this.#findBrokerCredential(user, mechanism) : undefined;
+      if (own !== undefined) candidates.push({ mechanism, credential: own, isStatic: true });
+      const credential = stored.get(user, mechanism);
+      const isAccepted = mechanisms.includes('PLAIN') || (mechanisms.includes(mechanism) && own === undefined);
+      if (credential !== undefined && isAccepted) candidates.push({ mechanism, credential, isStatic: false });
+    }
+    return candidates;
   }
 
   /** Returns the SCRAM credential of this broker's own login; undefined for other users and mechanisms. */

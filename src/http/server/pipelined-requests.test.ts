@@ -1,0 +1,166 @@
+import { Duplex } from 'node:stream';
+import { expect, onTestFinished, test } from 'vitest';
+import { NodeClock, silentLogger } from '#platform';
+import { KafkaError } from '#protocol';
+import type { FetchRequest } from '#protocol/apis/fetch.ts';
+import { type HttpSocket, MemoryBudget, type ServerLimits } from '#transport';
+import { startServer } from '#transport/testing-server.ts';
+import { FakeBackend } from '../testing.ts';
+import { createHttpListener } from './listener.ts';
+
+const MiB = 1024 * 1024;
+const headOf = (target: string, headers = '') => `${target} HTTP/1.1\r\nHost: localhost\r\n${headers}\r\n`;
+const as = (login: string) => `Authorization: Basic ${btoa(login)}\r\n`;
+const consume = 'GET /consume?topic=test&partition=0&offset=0';
+
+/** Starts HTTP on a listener with logins, whose unauthenticated connections share 8 MiB. All users have the password "secret". */
+async function start(limits: Partial<ServerLimits> = {}) {
+  const memory = new MemoryBudget(16 * MiB);
+  const backend = new FakeBackend();
+  backend.addTopic('test', 1);
+  // The fake backend would answer a long poll at once.
+  backend.intercept = ({ api, request }) =>
+    api === 'Fetch' && (request as FetchRequest).maxWaitMs > 0 ? new Promise(() => {}) : undefined;
+  const users = { checks: [] as AbortSignal[], wait: undefined as Promise<void> | undefined, removed: new Set<string>() };
+  const verifyPassword = async (name: string, password: string, { signal }: { signal: AbortSignal }) => {
+    users.checks.push(signal);
+    await users.wait;
+    if (password !== 'secret') throw new KafkaError('SASL_AUTHENTICATION_FAILED', 'wrong');
+    return { principal: { type: 'User', name }, whyInvalid: () => (users.removed.has(name) ? 'removed' : undefined) };
+  };
+  const logins = { verifyPassword, verifyToken: () => expect.unreachable() };
+  const http = createHttpListener({ backend, clock: new NodeClock(), log: silentLogger, memory, logins });
+  onTestFinished(() => http.close({ graceMs: 0 }));
+  await http.inject('/healthz');
+  const listener = { name: 'CLIENTS', protocol: 'SASL_PLAINTEXT' } as const;
+  const { network, clock } = await startServer({ listener, memory, limits, onHttp: (socket) => http.handle(socket) });
+  /** Connects a client. If it does not read, no write ever ends. A real socket would first fill the buffers of the kernel. */
+  const send = (text: string, { reads = true, host = '10.0.0.7' } = {}) => {
+    const statuses: number[] = [];
+    const socket = new Duplex({
+      read() {},
+      write(chunk: Buffer, _encoding, done) {
+        const status = /^HTTP\/1\.1 (\d+)/.exec(chunk.toString('latin1', 0, 20))?.[1];
+        if (status !== undefined) statuses.push(Number(status));
+        if (reads) done();
+      },
+    });
+    const peer = network.accept({ host, port: 50_000 });
+    peer.socket = Object.assign(socket, { setNoDelay() {}, setTimeout() {} }) as unknown as HttpSocket;
+    socket.push(text);
+    peer.receive(Buffer.from(text));
+    return { socket, statuses };
+  };
+  const statusOf = async (text: string, options?: Parameters<typeof send>[1]) => {
+    const { statuses } = send(text, options);
+    await expect.poll(() => statuses.length, { interval: 1 }).toBe(1);
+    return statuses[0];
+  };
+  return { memory, backend, users, clock, send, statusOf };
+}
+
+test('a connection has one request in progress until it has logged in, and its further requests stay unparsed', async () => {
+  const { send, users, memory } = await start();
+  users.wait = new Promise(() => {});
+  const text = headOf(consume, as('guest:wrong')).repeat(600);
+
+  send(text);
+
+  await expect.poll(() => users.checks).toHaveLength(1);
+  expect(memory.unauthenticated.usedBytes).toBeGreaterThan(text.length);
+  expect(memory.unauthenticated.usedBytes).toBeLessThan(text.length + 32 * 1024);
+});
+
+test('after its login, a connection has five requests in progress, and gets all responses in the end', async () => {
+  const { send, backend, memory } = await start();
+  const finish: (() => void)[] = [];
+  const { socket, statuses } = send(headOf('GET /list-topics', as('alice:secret')));
+  await expect.poll(() => statuses).toEqual([200]);
+  backend.intercept = () => new Promise<void>((resolve) => finish.push(resolve));
+
+  socket.push(headOf(consume, as('alice:secret')).repeat(200));
+  await expect.poll(() => finish).toHaveLength(5);
+  expect(memory.unauthenticated.usedBytes).toBe(0);
+  backend.intercept = async () => {};
+  for (const each of finish) each();
+
+  await expect.poll(() => statuses).toHaveLength(201);
+});
+
+test('pipelined requests without a login stay within the budget, and probes, Prometheus and the users of a proxy get through', async () => {
+  const { send, statusOf, users, memory } = await start();
+  users.wait = new Promise(() => {});
+  const flood = Array.from({ length: 200 }, (_, index) =>
+    send(headOf(consume, `Cookie: ${'c'.repeat(30_000)}\r\n${as(`guest-${index}:wrong`)}`).repeat(3)),
+  );
+  await expect.poll(() => flood.filter(({ socket }) => socket.destroyed).length).toBeGreaterThan(100);
+  users.wait = undefined;
+
+  const ofProxy = Array.from({ length: 50 }, (_, index) => headOf('GET /list-topics', as(`user-${index}:secret`)));
+  const requests = [headOf('GET /healthz'), headOf('GET /readyz'), headOf('GET /v1/topics', as('prometheus:secret')), ...ofProxy];
+
+  expect(new Set(await Promise.all(requests.map((text) => statusOf(text))))).toEqual(new Set([200]));
+  expect(memory.unauthenticated.usedBytes).toBeLessThanOrEqual(memory.unauthenticated.limitBytes);
+  // The password checks of evicted connections must leave their queues.
+  expect(users.checks.some(({ aborted }) => aborted)).toBe(true);
+});
+
+test('unread pages without a login count in the same budget, and leave memory for the large response of a user', async () => {
+  const { send, statusOf, memory } = await start();
+  const message = JSON.stringify({ topic: 'test', partition: 0, message: 'x'.repeat(100_000) });
+  await statusOf(headOf('POST /produce', `${as('alice:secret')}Content-Length: ${message.length}\r\n`) + message);
+
+  const readers = Array.from({ length: 100 }, () => send(headOf('GET /openapi.json'), { reads: false }));
+
+  await expect.poll(() => readers.filter(({ socket }) => socket.destroyed).length, { timeout: 10_000 }).toBeGreaterThan(50);
+  expect(memory.http.usedBytes).toBe(0);
+  expect(await statusOf(headOf(consume, as('alice:secret')))).toBe(200);
+});
+
+test.each([
+  { holder: 'a page without a login', head: headOf('GET /healthz', 'Content-Length: 1000000\r\n') },
+  {
+    holder: 'a long poll of the same user',
+    head: headOf('GET /v1/topics/test/records?wait=60s', `${as('alice:secret')}Content-Length: 1000000\r\n`),
+  },
+  { holder: 'the stalled write of another user', head: headOf('POST /produce', `${as('bob:secret')}Content-Length: 400000\r\n`) },
+])('the body that $holder announces leaves memory for a large write', async ({ head }) => {
+  const { send, statusOf } = await start();
+  const message = JSON.stringify({ topic: 'test', partition: 0, message: 'x'.repeat(900_000) });
+  for (let count = 0; count < 20; count++) send(head);
+  await statusOf(headOf('GET /list-topics', as('alice:secret')));
+
+  expect(await statusOf(headOf('POST /produce', `${as('alice:secret')}Content-Length: ${message.length}\r\n`) + message)).toBe(200);
+});
+
+test('a client that leaves during pipelined writes gives back all their memory', async () => {
+  const { send, memory } = await start();
+  const message = JSON.stringify({ topic: 'test', partition: 0, message: 'x'.repeat(10_000) });
+  const write = headOf('POST /produce', `${as('alice:secret')}Content-Length: ${message.length}\r\n`) + message;
+  const { socket, statuses } = send(headOf('GET /list-topics', as('alice:secret')));
+  await expect.poll(() => statuses).toEqual([200]);
+  socket.push(headOf('GET /v1/topics/test/records?wait=60s', as('alice:secret')) + write.repeat(10));
+  await expect.poll(() => memory.http.usedBytes).toBeGreaterThan(100_000);
+
+  socket.destroy();
+
+  await expect.poll(() => memory.http.usedBytes).toBe(0);
+});
+
+test('at max.connections, idle connections without a login keep nobody out, and probes pass although users fill all places', async () => {
+  const { statusOf } = await start({ maxConnections: 2 });
+  for (let count = 0; count < 100; count++) await statusOf(headOf('GET /healthz'));
+  const logIn = () => statusOf(headOf('GET /list-topics', as('alice:secret')));
+
+  expect([await logIn(), await logIn(), await logIn(), await statusOf(headOf('GET /healthz'))]).toEqual([200, 200, 503, 200]);
+});
+
+test('the connection of a removed user is unauthenticated again, and gives up its place', async () => {
+  const { statusOf, users, clock } = await start({ maxConnections: 1 });
+  await statusOf(headOf('GET /list-topics', as('alice:secret')));
+
+  users.removed.add('alice');
+  await clock.advance(1_000);
+
+  expect(await statusOf(headOf('GET /list-topics', as('bob:secret')))).toBe(200);
+});

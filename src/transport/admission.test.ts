@@ -1,0 +1,156 @@
+import { expect, test } from 'vitest';
+import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
+import { MemoryBudget } from './memory-budget.ts';
+import { type FakeConnection, settlePromises } from './testing.ts';
+import { requestFrame, startServer } from './testing-server.ts';
+
+const KiB = 1024;
+const listener = { name: 'CLIENTS', protocol: 'SASL_PLAINTEXT' } as const;
+const from = (host: string) => ({ host, port: 50_000 });
+const countOpen = (peers: readonly FakeConnection[]) => peers.filter(({ isDestroyed }) => !isDestroyed).length;
+
+/** The first bytes of a request of 512 KiB. */
+function partOfLargeRequest(bytes: number): Buffer {
+  const part = Buffer.alloc(4 + bytes);
+  part.writeInt32BE(512 * KiB);
+  return part;
+}
+
+function loginFrame(): Buffer {
+  const frame = requestFrame(1);
+  frame.writeInt16BE(saslAuthenticate.key, 4);
+  return frame;
+}
+
+/** Starts a server whose connections share 8 MiB before their login. An idle one holds 10 KiB. */
+async function startWithLogins(options: Parameters<typeof startServer>[0] = {}) {
+  const memory = new MemoryBudget(16 * KiB * KiB);
+  const started = await startServer({ listener, memory, ...options });
+  const { network, requests } = started;
+  /** Connects a client that logs in, and sends a request. */
+  const logIn = async () => {
+    const peer = network.accept();
+    peer.receive(loginFrame());
+    const login = requests.at(-1)!;
+    login.connection.hasLoggedIn = true;
+    login.respond(null);
+    await settlePromises();
+    peer.receive(requestFrame(2));
+    return { peer, isServed: requests.at(-1) !== login };
+  };
+  return { memory, logIn, ...started };
+}
+
+test('connections without a login that announce large requests reserve no memory for requests', async () => {
+  const { network, memory } = await startWithLogins();
+
+  for (let count = 0; count < 100; count++) network.accept().receive(partOfLargeRequest(1));
+
+  expect(memory.requests.usedBytes).toBe(0);
+});
+
+test('if connections without a login exceed their budget, the largest are closed, and a slow login gets through', async () => {
+  const { network, requests, lines, memory, clock } = await startWithLogins();
+  const client = network.accept();
+  client.receive(loginFrame().subarray(0, 10));
+  await clock.advance(1_000);
+
+  const strangers = Array.from({ length: 100 }, () => network.accept());
+  for (const stranger of strangers) stranger.receive(partOfLargeRequest(500 * KiB));
+  client.receive(loginFrame().subarray(10));
+
+  expect(countOpen(strangers)).toBe(16);
+  expect(memory.unauthenticated.usedBytes).toBeLessThanOrEqual(memory.unauthenticated.limitBytes);
+  expect(lines[0]).toContain('bytes before its login, and the memory for such connections is used up');
+  expect(requests).toHaveLength(1);
+});
+
+test('idle connections count too, and the oldest ones make room for a new client', async () => {
+  const { network, clock, logIn } = await startWithLogins();
+  const early = Array.from({ length: 100 }, () => network.accept());
+  await clock.advance(100);
+
+  const late = Array.from({ length: 819 }, () => network.accept());
+
+  expect([countOpen(early), countOpen(late)]).toEqual([0, 819]);
+  expect((await logIn()).isServed).toBe(true);
+});
+
+test.each([
+  { flood: 'one address', hostOf: () => '10.0.0.9' },
+  { flood: 'one IPv6 network', hostOf: (index: number) => `fd00::${index.toString(16)}` },
+])('a flood from $flood never evicts the older connection of another address', async ({ hostOf }) => {
+  const { network, clock } = await startWithLogins();
+  const probe = network.accept(from('10.0.0.1'));
+  await clock.advance(4_000);
+
+  for (let index = 0; index < 1_000; index++) network.accept(from(hostOf(index)));
+
+  expect(probe.isDestroyed).toBe(false);
+});
+
+test('a flood from many addresses does not evict the new connections of a proxy', async () => {
+  const { network, clock } = await startWithLogins();
+  const flood = (start: number) =>
+    Array.from({ length: 819 }, (_, index) => network.accept(from(`10.${start}.${index >> 8}.${index & 255}`)));
+  flood(1);
+  await clock.advance(100);
+
+  const ofProxy = Array.from({ length: 150 }, () => network.accept(from('10.0.0.1')));
+
+  expect(countOpen(ofProxy)).toBe(150);
+});
+
+test('all listeners of a broker share the budget', async () => {
+  const { network, memory } = await startWithLogins();
+  const other = await startServer({ listener, memory });
+
+  const peers = [network, other.network].flatMap((each) => Array.from({ length: 600 }, () => each.accept()));
+
+  expect(countOpen(peers)).toBe(819);
+});
+
+test('the messages of a login count until it ends, because a SASL exchange keeps them', async () => {
+  const { network, requests, memory } = await startWithLogins();
+  network.accept().receive(partOfLargeRequest(512 * KiB));
+  requests[0]!.respond(null);
+  await settlePromises();
+  expect(memory.unauthenticated.usedBytes).toBeGreaterThan(512 * KiB);
+
+  requests[0]!.connection.hasLoggedIn = true;
+
+  expect([memory.unauthenticated.usedBytes, memory.requests.usedBytes]).toEqual([0, 0]);
+});
+
+test('a connection has one request in progress until its login, and five afterwards', async () => {
+  const { network, requests } = await startWithLogins();
+  network.accept().receive(Buffer.concat(Array.from({ length: 10 }, loginFrame)));
+  expect(requests).toHaveLength(1);
+
+  requests[0]!.connection.hasLoggedIn = true;
+  requests[0]!.respond(null);
+  await settlePromises();
+
+  expect(requests).toHaveLength(6);
+});
+
+test('max.connections counts only clients that have logged in, and leaves room for 64 others', async () => {
+  const { network, logIn } = await startWithLogins({ limits: { maxConnections: 2 } });
+  const silent = Array.from({ length: 100 }, () => network.accept());
+  expect(countOpen(silent)).toBe(64);
+
+  const clients = [await logIn(), await logIn(), await logIn()];
+
+  expect(clients.map(({ isServed }) => isServed)).toEqual([true, true, false]);
+  expect(countOpen(clients.slice(0, 2).map(({ peer }) => peer))).toBe(2);
+});
+
+test('at max.connections.per.ip, a new connection replaces one without a login, but no client with a login', async () => {
+  const { network, logIn } = await startWithLogins({ limits: { maxConnectionsPerIp: 1 } });
+  const silent = network.accept();
+
+  const client = await logIn();
+  silent.close();
+
+  expect([silent.isDestroyed, client.isServed, network.accept().isDestroyed, client.peer.isDestroyed]).toEqual([true, true, true, false]);
+});

@@ -1,0 +1,84 @@
+import type { Address } from '#platform';
+import type { Admission } from './admission.ts';
+import { type ClientConnection, type HttpSocket, signalOnClose } from './client-connection.ts';
+import { type ListenerSecurity, requiresLogin } from './listener-security.ts';
+import { type LiveLogin, permanentLogin } from './live-login.ts';
+
+/** Copies of a request or response in memory: as bytes, and as text or ciphertext. */
+const copies = 2;
+
+const connections = new WeakMap<object, HttpConnection>();
+
+/** The connection of an HTTP socket. Undefined for sockets of other servers. */
+export function connectionOf(socket: object): HttpConnection | undefined {
+  return connections.get(socket);
+}
+
+/**
+ * A connection that speaks HTTP. It has exactly the identity that the listener has given it before its protocol was known. It does not
+ * show the client's certificate, so that HTTP cannot have a rule of its own for that.
+ */
+export class HttpConnection {
+  readonly remote: Address;
+  readonly listener: ListenerSecurity;
+  /** The login of requests without a password or token. Undefined if the listener requires one. */
+  readonly ownLogin: LiveLogin | undefined;
+  readonly explainClose: ClientConnection['explainClose'];
+  readonly #socket: HttpSocket;
+  readonly #admission: Admission;
+  /** The latest login. A proxy sends those of many users on one connection. */
+  #login: LiveLogin | undefined;
+  #requestBytes = 0;
+  #signal: AbortSignal | undefined;
+
+  constructor(socket: HttpSocket, accepted: ClientConnection, admission: Admission) {
+    this.remote = accepted.remote;
+    this.listener = accepted.listener;
+    this.ownLogin = requiresLogin(accepted.listener) ? undefined : (accepted.login ?? permanentLogin(accepted.principal));
+    this.explainClose = (kind, reason) => accepted.explainClose(kind, reason);
+    this.#login = this.ownLogin;
+    this.#socket = socket;
+    this.#admission = admission;
+    admission.connection = this;
+    connections.set(socket, this);
+  }
+
+  /** The user who has logged in last. Undefined while the connection is unauthenticated. */
+  get user(): string | undefined {
+    return this.#admission.isAuthenticated ? this.#login?.principal.name : undefined;
+  }
+
+  /** Aborts when the connection is closed. */
+  get signal(): AbortSignal {
+    return (this.#signal ??= signalOnClose((abort) => (this.#socket.destroyed ? abort() : this.#socket.once('close', abort))));
+  }
+
+  /** Called for each request with a valid login. Returns false if the listener has no place for another connection. */
+  logIn(login: LiveLogin): boolean {
+    this.#login = login;
+    return this.#admission.claimPlace();
+  }
+
+  /**
+   * Counts the memory of an unauthenticated connection, including the buffers of its socket. This may close the connection.
+   * @param requestBytes the size of the requests that were parsed, and have no response yet
+   */
+  count(requestBytes = this.#requestBytes): void {
+    this.#requestBytes = requestBytes;
+    if (!this.#admission.isAuthenticated) this.#hold();
+  }
+
+  /** Called once per second. A connection is unauthenticated again when its login has ended, for example because its user was removed. */
+  check(): void {
+    if (this.#login === undefined || this.#login.whyInvalid() !== undefined) this.#hold();
+  }
+
+  destroy(): void {
+    this.#socket.destroy();
+  }
+
+  #hold(): void {
+    const { readableLength, writableLength } = this.#socket;
+    this.#admission.holdUnauthenticated(readableLength + copies * (this.#requestBytes + writableLength));
+  }
+}

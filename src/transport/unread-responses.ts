@@ -1,0 +1,35 @@
+/** A connection whose client has not received its responses yet. */
+export interface SlowReader {
+  /** Closes the connection, because unread responses hold too much memory. */
+  closeUnread(heldBytes: number): void;
+}
+
+/** Limits the memory of unread responses by closing connections. Nobody waits for this memory, because a client could hold it forever. */
+export class UnreadResponses {
+  readonly #limitBytes: number;
+  /** The oldest comes first. */
+  readonly #heldBytes = new Map<SlowReader, number>();
+  #usedBytes = 0;
+
+  constructor(limitBytes: number) {
+    this.#limitBytes = limitBytes;
+  }
+
+  /** Sets how much memory a connection holds. Above the limit, closes the connections with the oldest responses, perhaps this one too. */
+  update(reader: SlowReader, bytes: number): void {
+    this.#usedBytes += bytes - (this.#heldBytes.get(reader) ?? 0);
+    if (bytes === 0) this.#heldBytes.delete(reader);
+    else this.#heldBytes.set(reader, bytes);
+    while (bytes > 0 && this.#isAboveLimit()) {
+      const [oldest, heldBytes] = this.#heldBytes.entries().next().value!;
+      this.update(oldest, 0);
+      oldest.closeUnread(heldBytes);
+    }
+  }
+
+  /** The limit does not count the connection that holds the most, so that a response of any size can be sent. */
+  #isAboveLimit(): boolean {
+    const excessBytes = this.#usedBytes - this.#limitBytes;
+    return excessBytes > 0 && this.#heldBytes.values().every((bytes) => bytes < excessBytes);
+  }
+}
