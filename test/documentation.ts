@@ -45,6 +45,8 @@ function renderConfiguration(): string {
     'Names and types are those of Apache Kafka, and so are most defaults. Set topic configs when you create the topic, or later with `kafka-configs`. Set broker configs with',
     '`--config name=value` or in a properties file (`--properties FILE`). Those marked "dynamic" can also be changed at runtime with `kafka-configs`.',
     '',
+    'Those marked "per listener" can have a prefix in lower case, as in `listener.name.clients.ssl.client.auth`. Some also take a SASL mechanism, as in `listener.name.clients.plain.sasl.jaas.config`. A broker warns about a prefix on any other setting, and about a listener that it does not have.',
+    '',
     'Settings without "yes" in the column "has effect" are accepted, but do nothing. They exist for compatibility with the tools and data of Apache Kafka. If a broker does not support a value, it uses the nearest one and logs a warning. It refuses a value only if Apache Kafka does, or to protect data or access.',
     '',
     '## Topics',
@@ -68,13 +70,15 @@ function renderConfiguration(): string {
   );
 }
 
+const scopeNotes = { broker: '', listener: ' Per listener.', mechanism: ' Per listener and mechanism.' };
+
 function configTable(definitions: ReadonlyMap<string, ConfigDefinition>): string[] {
   const rows = [...definitions.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   return [
     '| name | type | default | has effect | |',
     '|---|---|---|---|---|',
-    ...rows.map(({ name, type, default: value, effect, dynamic, doc }) => {
-      const sentence = `${doc}${dynamic ? ' Dynamic.' : ''}`;
+    ...rows.map(({ name, type, default: value, effect, dynamic, scope, doc }) => {
+      const sentence = `${doc}${dynamic ? ' Dynamic.' : ''}${scopeNotes[scope]}`;
       return `| \`${name}\` | ${type} | ${value === null || value === '' ? '' : `\`${value}\``} | ${effect === 'acts' ? 'yes' : ''} | ${sentence.replaceAll('|', '\\|')} |`;
     }),
   ];

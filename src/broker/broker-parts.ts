@@ -19,7 +19,7 @@ import type { BrokerConfig, Endpoint } from './config.ts';
 import { describeListeners } from './listeners/describe-listeners.ts';
 import { loadInterBrokerTls } from './listeners/inter-broker-tls.ts';
 import { listenerSecurityOf } from './listeners/listener-protocol.ts';
-import { advertisedEndpoints, listenersOf, openListeners } from './listeners/listeners.ts';
+import { advertisedEndpoints, listenersOf, openListeners, usedListeners } from './listeners/listeners.ts';
 import { createAuditLog } from './logins/create-authorizer.ts';
 import { type Claim, followClaim } from './membership/claim.ts';
 import { createBrokerCredentials } from './membership/create-broker-credentials.ts';
@@ -67,7 +67,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
   const { platform, config } = options;
   const log = platform.log.child({ broker: config.nodeId });
   const properties = new Map(config.properties);
-  for (const warning of checkBrokerProperties(properties)) log.warn({}, warning);
+  for (const warning of checkBrokerProperties(properties, usedListeners(config))) log.warn({}, warning);
   const tieringSwitch = 'remote.log.storage.system.enable';
   if (options.bucket !== undefined && !properties.has(tieringSwitch)) properties.set(tieringSwitch, 'true');
   if (options.bucket === undefined && readConfig('broker', properties, tieringSwitch)) {

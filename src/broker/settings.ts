@@ -32,7 +32,6 @@ export function readStartupSettings(configs: EffectiveConfigs, memoryBytes: numb
     memory: readMemoryLimits(configs, memoryBytes),
     limits: {
       maxFrameBytes: read('socket.request.max.bytes'),
-      maxLoginFrameBytes: read('sasl.server.max.receive.size'),
       maxIdleMs: read('connections.max.idle.ms') < 0 ? Number.POSITIVE_INFINITY : read('connections.max.idle.ms'),
       ...readConnectionLimits(configs, emptyImage),
     },

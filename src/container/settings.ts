@@ -1,4 +1,4 @@
-import { brokerConfigs, checkConfig, listenerConfigDefinition } from '#metadata';
+import { brokerConfigDefinition, checkConfig } from '#metadata';
 import { parsePropertyValue, splitList } from '#notation';
 import type { Disk, Environment, UserError } from '#platform';
 import { KafkaError } from '#protocol';
@@ -114,7 +114,7 @@ function readOwnSettings(environment: Environment, disk: Disk, readsFile: boolea
 /** The broker would also reject these values, but only one at each start. */
 function refuseInvalidValues(setUp: SetUp): void {
   for (const [name, value] of setUp.own) {
-    if (name === 'node.id' || (brokerConfigs.get(name) ?? listenerConfigDefinition(name)) === undefined) continue;
+    if (name === 'node.id' || brokerConfigDefinition(name) === undefined) continue;
     try {
       checkConfig('broker', name, value);
     } catch (error) {

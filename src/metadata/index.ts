@@ -1,5 +1,5 @@
 /** Cluster metadata: the image that is built from the metadata log, the configs, and the controller that appends new records. */
-export { brokerConfigs } from './configs/broker-configs.ts';
+export { brokerConfigs, type ListenerConfigName, type MechanismConfigName } from './configs/broker-configs.ts';
 export { bucketOwnershipConfig } from './configs/bucket-configs.ts';
 export { type ClientSelector, parseClientSelector } from './configs/client-metrics-configs.ts';
 export { type ConfigDefinition, configTypeCodes } from './configs/definition.ts';
@@ -20,8 +20,10 @@ export {
 } from './configs/goals.ts';
 export { ignoredConfigs } from './configs/kafka-only-configs.ts';
 export { isMissingInKafka } from './configs/missing-in-kafka.ts';
+export { brokerConfigDefinition } from './configs/prefixes.ts';
 export { type CheckedName, type ConfigName, type ConfigTexts, hasAuthorizer, readConfig } from './configs/read.ts';
 export { isManagedByRegistry, managedByRegistry } from './configs/registry-topic.ts';
+export { saslMechanisms } from './configs/sasl-configs.ts';
 export { schemaConfigs } from './configs/schema-configs.ts';
 export { type PartValidation, readSchemaValidation, type SchemaValidation } from './configs/schema-validation.ts';
 export { findSimilarNames } from './configs/similar-names.ts';
@@ -34,7 +36,6 @@ export {
   findConfigDefinition,
   findMisspelledBrokerConfig,
   isKnownBrokerConfig,
-  listenerConfigDefinition,
 } from './configs/validate.ts';
 export { originalReplicas } from './controller/alter-partition-reassignments.ts';
 export { controllerApis } from './controller/apis.ts';

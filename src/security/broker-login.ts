@@ -1,11 +1,11 @@
-import type { ListenerConfigs } from '#metadata';
+import type { ListenerConfigs, MechanismConfigName } from '#metadata';
 import { KafkaError } from '#protocol';
 import type { SaslClient } from '#transport';
 import { type ClientSettingsOptions, readLogin } from './clients/client-settings.ts';
 import { readSaslSettings } from './sasl/sasl-settings.ts';
 
 /** The settings of a Kafka client that a broker also uses for its own login. */
-const loginSettings = [
+const loginSettings: readonly MechanismConfigName[] = [
   'sasl.jaas.config',
   'sasl.oauthbearer.token.endpoint.url',
   'sasl.oauthbearer.client.credentials.client.id',

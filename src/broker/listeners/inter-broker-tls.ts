@@ -78,7 +78,7 @@ export async function loadInterBrokerTls(
 ): Promise<TlsChoices> {
   const load = async (listener: string) =>
     usesTls(listenerSecurityOf(listener, config.properties))
-      ? InterBrokerTls.load({ read: configs.ofListener(listener).text, disk: settingsDisk, log })
+      ? InterBrokerTls.load({ read: (name) => configs.ofListener(listener).text(name), disk: settingsDisk, log })
       : undefined;
   const [interBroker, ...controllers] = await Promise.all(brokerListenerNames(config).map(load));
   for (const tls of [interBroker, ...controllers]) certificates?.onChange(() => tls?.reload());

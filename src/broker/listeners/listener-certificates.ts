@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { type EffectiveConfigs, emptyImage, type ListenerConfigs } from '#metadata';
+import { type EffectiveConfigs, emptyImage } from '#metadata';
 import { type ClientAuth, type Clock, type Disk, type Logger, type ServerTls, type Timer, TlsServer } from '#platform';
 import { KafkaError } from '#protocol';
 import {
@@ -9,6 +9,7 @@ import {
   keyStoreVersions,
   parsePrincipalMapping,
   readServerTls,
+  type SettingReader,
 } from '#security';
 import { type ListenerSecurity, type ListenerTls, usesTls } from '#transport';
 
@@ -113,7 +114,7 @@ function readSettings(options: ListenerCertificatesOptions): Promise<ServerTls |
   return readServerTls(settingReader(options), clientAuthOf(options), options);
 }
 
-function settingReader({ configs, listener }: ListenerCertificatesOptions): ListenerConfigs['text'] {
+function settingReader({ configs, listener }: ListenerCertificatesOptions): SettingReader {
   return configs.ofListener(listener.name).text;
 }
 

@@ -1,6 +1,6 @@
 import { type EffectiveConfigs, emptyImage, type MetadataImage } from '#metadata';
 import { splitList } from '#notation';
-import { KafkaServer, type KafkaServerOptions } from '#transport';
+import { KafkaServer, type KafkaServerOptions, type ListenerSecurity } from '#transport';
 import { type BrokerConfig, defaultAdvertisedHost, defaultListenerName, type Endpoint, loopbackHosts } from '../config.ts';
 import { rolesOf } from '../roles.ts';
 import { identifiesClients, ListenerCertificates, type ListenerCertificatesOptions } from './listener-certificates.ts';
@@ -22,6 +22,12 @@ export function brokerListenerNames(config: BrokerConfig): string[] {
   const controllers = splitList(config.properties?.get('controller.listener.names'));
   const own = listenersOf(config).flatMap(({ name }, index) => (index === 0 || controllers.includes(name) ? [name] : []));
   return rolesOf(config.properties).isController ? own : [...new Set([...own, ...controllers])];
+}
+
+/** The listeners whose settings this node reads: its own, and the controller listeners to which it connects. */
+export function usedListeners(config: BrokerConfig): ListenerSecurity[] {
+  const names = new Set([...listenersOf(config).map(({ name }) => name), ...brokerListenerNames(config)]);
+  return Array.from(names, (name) => listenerSecurityOf(name, config.properties));
 }
 
 /**
@@ -68,7 +74,8 @@ export async function openListeners(config: BrokerConfig, options: SharedOptions
     for (const { name, hosts, port } of listenersOf(config)) {
       const listener = listenerSecurityOf(name, config.properties);
       const tls = await ListenerCertificates.load({ ...options, listener });
-      servers.push(await KafkaServer.listen({ ...options, hosts, port, listener, tls, allowsPlaintext }));
+      const limits = { ...options.limits, maxLoginFrameBytes: options.configs.ofListener(name).get('sasl.server.max.receive.size') };
+      servers.push(await KafkaServer.listen({ ...options, limits, hosts, port, listener, tls, allowsPlaintext }));
     }
   } catch (error) {
     for (const server of servers) await server.close({ graceMs: 0 });

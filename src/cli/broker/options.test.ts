@@ -122,7 +122,7 @@ test('a broker accepts the default server.properties of Apache Kafka, without fu
     directory: '/tmp/kraft-combined-logs',
     notes: [],
   });
-  expect(checkBrokerProperties(settings.properties)).toEqual([]);
+  expect(checkBrokerProperties(settings.properties, [])).toEqual([]);
 });
 
 /** server.properties of Apache Kafka 4, without comments. */

@@ -49,10 +49,12 @@ async function announce(gateway: Gateway, { cluster }: GatewaySettings, asJson: 
   );
 }
 
+const httpListener = { name: 'HTTP', protocol: 'PLAINTEXT' } as const;
+
 async function startGateway(settings: GatewaySettings, platform: Platform): Promise<Gateway> {
   const { cluster, hosts, port, access, properties } = settings;
   try {
-    for (const warning of checkBrokerProperties(properties)) platform.log.warn({}, warning);
+    for (const warning of checkBrokerProperties(properties, [httpListener])) platform.log.warn({}, warning);
     return await Gateway.start({ platform, cluster, hosts, port, access, tls: await loadCertificate(settings, platform) });
   } catch (error) {
     if (error instanceof KafkaError && error.errorName === 'INVALID_CONFIG')
@@ -68,5 +70,5 @@ async function startGateway(settings: GatewaySettings, platform: Platform): Prom
 /** Loads the certificate for HTTPS; undefined if there is none. Client certificates do not identify users of the cluster. */
 function loadCertificate({ properties }: GatewaySettings, platform: Platform): Promise<ListenerTls | undefined> {
   const configs = new EffectiveConfigs({ nodeId: -1, properties: new Map([...properties, ['ssl.client.auth', 'none']]) });
-  return ListenerCertificates.load({ ...platform, configs, listener: { name: 'HTTP', protocol: 'PLAINTEXT' } });
+  return ListenerCertificates.load({ ...platform, configs, listener: httpListener });
 }

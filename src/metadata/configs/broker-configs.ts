@@ -14,10 +14,12 @@ import {
   listOfWords,
   matchingPattern,
   maxLong,
+  type NamesWithScope,
   nearestIn,
   oneOf,
   onlyDefault,
   onlyElements,
+  perListener,
   positiveIn,
   type Substitution,
   type ValuesOf,
@@ -528,8 +530,8 @@ const requestConfigs = [
     'max.connections',
     'int',
     2_147_483_647,
-    'Maximum number of open connections. The limit of open files (ulimit -n) may allow fewer. Other brokers can connect above the limit.',
-    { rule: atLeast(0), ...dynamicConfig },
+    'Maximum number of open connections. The limit of open files (ulimit -n) may allow fewer. Other brokers can connect above the limit. The limit of a listener applies in addition to that of the broker.',
+    { rule: atLeast(0), ...dynamicConfig, ...perListener },
   ),
   defineConfig(
     'max.connections.per.ip',
@@ -672,3 +674,8 @@ export const brokerConfigs = indexByName([...definitions, ...defaultsOfTopicConf
 
 /** The type of each broker config, by name. The defaults of topics and most limits of groups are read through their configs. */
 export type BrokerValues = ValuesOf<typeof definitions> & { readonly 'group.share.max.record.lock.duration.ms': number };
+
+/** The configs that can be set for one listener, but not for one of its SASL mechanisms. */
+export type ListenerConfigName = NamesWithScope<typeof definitions, 'listener'>;
+/** The configs that can be set for one listener, and for one of its SASL mechanisms. */
+export type MechanismConfigName = NamesWithScope<typeof definitions, 'mechanism'>;

@@ -169,14 +169,15 @@ test('invalid config values are rejected at broker startup, but unknown config n
         ['listener.name.internal.ssl.keystore.type', 'PKCS12'],
         ['listener.name.internal.ssl.provider', 'x'],
       ]),
+      [{ name: 'INTERNAL', protocol: 'SSL' }],
     ),
   ).toEqual([
     'ignoring unknown broker setting my.plugin: check the spelling',
     'ignoring broker setting ssl.provider: TLS is provided by Node.js, not by Java.',
-    'ignoring broker setting listener.name.internal.ssl.provider: it has no effect',
+    'ignoring broker setting listener.name.internal.ssl.provider: TLS is provided by Node.js, not by Java.',
   ]);
-  expect(() => checkBrokerProperties(new Map([['num.partitions', '0']]))).toThrow('num.partitions=0: must be at least 1');
-  expect(() => checkBrokerProperties(new Map([['listener.name.internal.ssl.client.auth', 'yes']]))).toThrow(
+  expect(() => checkBrokerProperties(new Map([['num.partitions', '0']]), [])).toThrow('num.partitions=0: must be at least 1');
+  expect(() => checkBrokerProperties(new Map([['listener.name.internal.ssl.client.auth', 'yes']]), [])).toThrow(
     'listener.name.internal.ssl.client.auth=yes: must be one of none, requested, required',
   );
 });
@@ -189,7 +190,7 @@ test.each([
     message: 'group.consumer.session.timeout.ms=5000: must be more than group.consumer.heartbeat.interval.ms, 5000',
   },
 ])('a broker refuses to start with the invalid consumer group configs $properties', ({ properties, message }) => {
-  expect(() => checkBrokerProperties(new Map(Object.entries(properties)))).toThrow(message);
+  expect(() => checkBrokerProperties(new Map(Object.entries(properties)), [])).toThrow(message);
 });
 
 test('a group config that is not set for the group has the value of the corresponding broker config', () => {
@@ -293,7 +294,7 @@ test('logConfig() returns the configs of a topic as parsed values', () => {
 });
 
 test('a ticket secret may end with a line break, as in a Kubernetes Secret that was made from a file', () => {
-  const check = (secret: string) => () => checkBrokerProperties(new Map([['http.ticket.secret', secret]]));
+  const check = (secret: string) => () => checkBrokerProperties(new Map([['http.ticket.secret', secret]]), []);
 
   expect(check('0123456789abcdef\n')).not.toThrow();
   expect(check('short\n')).toThrow('at least 16 characters');

@@ -50,7 +50,21 @@ export const maxLong = 9_223_372_036_854_775_807n;
  */
 export type ConfigEffect = 'acts' | 'inert';
 
-export interface ConfigDefinition<Name extends string = string, Value = unknown, Synonym extends string = string> {
+/**
+ * The smallest part of a broker that can have its own value of a config. `listener` allows the prefix `listener.name.NAME.`, and
+ * `mechanism` also allows a SASL mechanism after it. Code can read a prefix only if the scope allows it. Other prefixes cause a warning.
+ */
+export type ConfigScope = 'broker' | 'listener' | 'mechanism';
+
+export const perListener = { scope: 'listener' } as const;
+export const perMechanism = { scope: 'mechanism' } as const;
+
+export interface ConfigDefinition<
+  Name extends string = string,
+  Value = unknown,
+  Synonym extends string = string,
+  Scope extends ConfigScope = ConfigScope,
+> {
   readonly name: Name;
   /** The type that readers get. It exists only for the compiler. */
   readonly types?: { readonly value: Value };
@@ -64,6 +78,7 @@ export interface ConfigDefinition<Name extends string = string, Value = unknown,
   readonly doc: string;
   /** True for broker configs that can be changed while the broker runs. */
   readonly dynamic: boolean;
+  readonly scope: Scope;
   /** Broker configs that set the default of this topic or group config, in order of precedence. */
   readonly synonyms: readonly BrokerConfigSynonym<Synonym>[];
 }
@@ -74,11 +89,12 @@ export interface BrokerConfigSynonym<Name extends string = string> {
   readonly factor: number;
 }
 
-interface ConfigOptions<Word extends string, Synonym extends string> {
+interface ConfigOptions<Word extends string, Synonym extends string, Scope extends ConfigScope> {
   readonly rule?: ConfigRule<Word>;
   readonly substitution?: Substitution;
   readonly effect?: ConfigEffect;
   readonly dynamic?: boolean;
+  readonly scope?: Scope;
   readonly synonyms?: readonly (Synonym | BrokerConfigSynonym<Synonym>)[];
 }
 
@@ -97,13 +113,14 @@ export function defineConfig<
   Default extends string | number | bigint | boolean | null,
   Word extends string = string,
   Synonym extends string = never,
+  Scope extends ConfigScope = 'broker',
 >(
   name: Name,
   type: Type,
   defaultValue: Default,
   doc: string,
-  options: ConfigOptions<Word, Synonym> = {},
-): ConfigDefinition<Name, ValueOfType<Type, Word> | (Default extends null ? undefined : never), Synonym> {
+  options: ConfigOptions<Word, Synonym, Scope> = {},
+): ConfigDefinition<Name, ValueOfType<Type, Word> | (Default extends null ? undefined : never), Synonym, NoInfer<Scope>> {
   return {
     name,
     type,
@@ -113,6 +130,7 @@ export function defineConfig<
     effect: options.effect ?? 'acts',
     doc,
     dynamic: options.dynamic ?? false,
+    scope: options.scope ?? ('broker' as Scope),
     synonyms: (options.synonyms ?? []).map((synonym) => (typeof synonym === 'string' ? { broker: synonym, factor: 1 } : synonym)),
   };
 }
@@ -121,6 +139,12 @@ export function defineConfig<
 export type ValuesOf<Definitions extends readonly ConfigDefinition[]> = {
   readonly [Definition in Definitions[number] as Definition['name']]: NonNullable<Definition['types']>['value'];
 };
+
+/** The names of the definitions that have a scope. */
+export type NamesWithScope<Definitions extends readonly ConfigDefinition[], Scope extends ConfigScope> = Extract<
+  Definitions[number],
+  { readonly scope: Scope }
+>['name'];
 
 /** Indexes config definitions by name. @throws if two definitions have the same name */
 export function indexByName(definitions: readonly ConfigDefinition[]): ReadonlyMap<string, ConfigDefinition> {

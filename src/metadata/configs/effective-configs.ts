@@ -1,7 +1,7 @@
 import { getOrInsert } from '#platform';
 import type { LogConfig } from '#storage';
 import { type ConfigResource, emptyImage, type MetadataImage, replicationFactorOf } from '../image/image.ts';
-import { type BrokerValues, brokerConfigs } from './broker-configs.ts';
+import { type BrokerValues, brokerConfigs, type ListenerConfigName, type MechanismConfigName } from './broker-configs.ts';
 import { type BrokerConfigSynonym, type ConfigDefinition, type ConfigType, defineConfig } from './definition.ts';
 import { type GroupValues, groupConfigs } from './group-configs.ts';
 import { checkGroupLimits, clampToGroupLimits } from './group-limits.ts';
@@ -35,12 +35,15 @@ export type ConfigReader<Values> = <Name extends keyof Values & string>(name: Na
 
 /** The configs of one listener: `listener.name.internal.ssl.client.auth` overrides `ssl.client.auth` for the listener INTERNAL. */
 export interface ListenerConfigs {
+  /** The value for this listener, or else for the broker. */
+  get<Name extends ListenerConfigName>(name: Name): BrokerValues[Name];
   /** @param mechanism a SASL mechanism, whose own value comes first */
-  get<Name extends keyof BrokerValues>(name: Name, mechanism?: string): BrokerValues[Name];
-  /** The value that is set for this listener itself. */
-  own<Name extends keyof BrokerValues>(name: Name): BrokerValues[Name] | undefined;
+  get<Name extends MechanismConfigName>(name: Name, mechanism: string): BrokerValues[Name];
+  /** The value that is set for this listener itself. Use it for limits that apply in addition to those of the broker. */
+  own<Name extends ListenerConfigName>(name: Name): BrokerValues[Name] | undefined;
   /** The trimmed text, for code that also reads the settings of clients. */
-  text(name: string, mechanism?: string): string | undefined;
+  text(name: ListenerConfigName): string | undefined;
+  text(name: MechanismConfigName, mechanism: string): string | undefined;
 }
 
 /** Configs that DescribeConfigs returns only while they are set. Kafka does this for throttles and for its internal group configs. */
@@ -133,9 +136,9 @@ export class EffectiveConfigs {
       ...this.brokerConfigFallbacks(image, name),
     ];
     return {
-      get: (name, mechanism) => firstValue(brokerConfigs.get(name)!, all(name, mechanism)),
+      get: <Value>(name: string, mechanism?: string) => firstValue<Value>(brokerConfigs.get(name)!, all(name, mechanism)),
       own: (name) => firstValue(brokerConfigs.get(name)!, own(name)),
-      text: (name, mechanism) => all(name, mechanism)[0]?.value?.trim(),
+      text: (name: string, mechanism?: string) => all(name, mechanism)[0]?.value?.trim(),
     };
   }
 

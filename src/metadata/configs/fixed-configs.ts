@@ -1,7 +1,7 @@
-import { alwaysDefault, type ConfigType, defineConfig, onlyDefault } from './definition.ts';
+import { alwaysDefault, type ConfigScope, type ConfigType, defineConfig, onlyDefault } from './definition.ts';
 
-const refused = <Name extends string>(name: Name, type: ConfigType, value: string, why: string) =>
-  defineConfig(name, type, value, why, { rule: onlyDefault(value, why) });
+const refused = <Name extends string, Scope extends ConfigScope>(name: Name, type: ConfigType, scope: Scope, value: string, why: string) =>
+  defineConfig(name, type, value, why, { rule: onlyDefault(value, why), scope });
 
 const replaced = <Name extends string, Type extends ConfigType>(name: Name, type: Type, value: string | boolean, why: string) =>
   defineConfig(name, type, value, why, { substitution: alwaysDefault(why), effect: 'inert' });
@@ -14,33 +14,44 @@ export const fixedConfigs = [
   refused(
     'alter.config.policy.class.name',
     'class',
+    'broker',
     '',
     'Java policies are not supported. Without the policy, clients could set any config that ACLs allow.',
   ),
   refused(
     'create.topic.policy.class.name',
     'class',
+    'broker',
     '',
     'Java policies are not supported. Without the policy, clients could create any topic that ACLs allow.',
   ),
   refused(
     'client.quota.callback.class',
     'class',
+    'broker',
     '',
     'Java quota callbacks are not supported. Without the callback, clients would not be throttled.',
   ),
   refused(
     'principal.builder.class',
     'class',
+    'listener',
     'org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder',
     'Java principal builders are not supported. With other principals, ACLs would apply to the wrong users.',
   ),
   replaced('config.providers', 'list', '', 'Config providers are not supported. A setting with a placeholder is refused.'),
-  refused('security.providers', 'string', '', 'Java security providers are not supported.'),
-  refused('ssl.engine.factory.class', 'class', '', 'Java TLS engines are not supported. Certificates would be checked by different rules.'),
+  refused('security.providers', 'string', 'broker', '', 'Java security providers are not supported.'),
+  refused(
+    'ssl.engine.factory.class',
+    'class',
+    'listener',
+    '',
+    'Java TLS engines are not supported. Certificates would be checked by different rules.',
+  ),
   refused(
     'sasl.oauthbearer.jwt.validator.class',
     'class',
+    'mechanism',
     'org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator',
     'Java token validators are not supported. Tokens would be checked by different rules.',
   ),

@@ -38,6 +38,7 @@ const ownConfigs: ReadonlySet<string> = new Set([
   'log.segment.check.interval.ms',
   'log.set.aside.bytes',
   'memory.max.bytes',
+  'org.apache.kafka.sasl.oauthbearer.allowed.urls',
   'restore.in.progress',
   'schema.registry.basic.auth.user.info',
   'schema.registry.url',

@@ -1,4 +1,4 @@
-import { atLeast, defineConfig } from './definition.ts';
+import { atLeast, defineConfig, perListener } from './definition.ts';
 
 /** Configs of client quotas. The quotas themselves are not configs: clients change them with AlterClientQuotas. */
 export const quotaConfigs = [
@@ -10,8 +10,8 @@ export const quotaConfigs = [
     'max.connection.creation.rate',
     'int',
     2_147_483_647,
-    'Maximum number of new connections per second. Further connections are accepted later. listener.name.NAME.max.connection.creation.rate limits one listener.',
-    { rule: atLeast(0), dynamic: true },
+    'Maximum number of new connections per second. Further connections are accepted later. The limit of a listener applies in addition to that of the broker.',
+    { rule: atLeast(0), dynamic: true, ...perListener },
   ),
   defineConfig(
     'controller.quota.window.num',

@@ -75,7 +75,7 @@ test.each([
 ] as const)('%s=%s is used and described as %s, with a warning', (name, text, expected) => {
   const configs = configsWith({ [name]: text });
 
-  expect(checkBrokerProperties(new Map([[name, text]]))).toEqual([
+  expect(checkBrokerProperties(new Map([[name, text]]), [])).toEqual([
     expect.stringContaining(`using ${expected} instead of ${name}=${text}: `),
   ]);
   expect(configs.broker(emptyImage, name)).toEqual(expected);
@@ -90,5 +90,5 @@ test.each([
   { properties: { 'max.connections.per.ip.overrides': 'intruder:0' }, because: 'a ban would be lifted' },
   { properties: { 'config.providers': 'env', 'ssl.key.password': `\${env:SECRET}` }, because: 'a placeholder would be the password' },
 ])('$properties is refused, because $because', ({ properties }) => {
-  expect(() => checkBrokerProperties(new Map(Object.entries(properties)))).toThrow(Object.keys(properties).at(-1));
+  expect(() => checkBrokerProperties(new Map(Object.entries(properties)), [])).toThrow(Object.keys(properties).at(-1));
 });

@@ -6,7 +6,8 @@ import type { ConfigDefinition } from './definition.ts';
 import { checkGroupDefaults } from './group-limits.ts';
 import { ignoredConfigs, ignoredDynamicConfigs, ignoredTopicConfigs } from './kafka-only-configs.ts';
 import { escapeUserInput, explainSubstitution, parseConfigValue, validateConfigValue } from './parse.ts';
-import { configTable, readConfig, readOwnConfig } from './read.ts';
+import { brokerConfigDefinition, explainIneffectivePrefix, listenerPrefix, splitConfigName } from './prefixes.ts';
+import { configTable, hasAuthorizer, readConfig, readOwnConfig } from './read.ts';
 import { findSimilarNames } from './similar-names.ts';
 
 /**
@@ -18,7 +19,7 @@ export function findConfigDefinition(resource: ConfigResource, name: string): Co
   if (known !== undefined) return known;
   if (resource === 'topic') return ignoredTopicConfigs.get(name);
   if (resource !== 'broker') return undefined;
-  const ofListener = listenerConfigDefinition(name);
+  const ofListener = brokerConfigDefinition(name);
   return ofListener === undefined ? ignoredDynamicConfigs.get(name) : { ...ofListener, name };
 }
 
@@ -54,13 +55,15 @@ function checkDynamicBrokerConfig(name: string, value: string): void {
   throw new KafkaError('INVALID_REQUEST', `${shown}: can only be set when the broker starts${advice}`);
 }
 
-/** Explains why a valid config of a broker or topic has no effect when it is set at runtime. Returns undefined if it may have one. */
-export function explainIneffectiveConfig(resource: ConfigResource, name: string): string | undefined {
+/**
+ * Explains why a valid config of a broker or topic has no effect when it is set at runtime. Returns undefined if it may have one.
+ * @param listeners the names of the listeners in the cluster
+ */
+export function explainIneffectiveConfig(resource: ConfigResource, name: string, listeners: readonly string[]): string | undefined {
   if (resource !== 'broker') return resource === 'topic' ? ignoredTopicConfigs.get(name)?.doc : undefined;
   const definition = findConfigDefinition(resource, name);
-  if (definition === undefined) return `unknown broker config${suggestSimilarNames(resource, name)}`;
-  if (definition.effect === 'inert') return definition.doc;
-  return brokerConfigs.has(name) || name.endsWith('.max.connection.creation.rate') ? undefined : 'It cannot be set for one listener.';
+  if (definition === undefined) return reasonForIgnoring(name) ?? `unknown broker config${suggestSimilarNames(resource, name)}`;
+  return definition.effect === 'inert' ? definition.doc : explainIneffectivePrefix(name, listeners);
 }
 
 /** Validates topic configs that depend on each other, such as min.compaction.lag.ms and max.compaction.lag.ms. */
@@ -81,37 +84,75 @@ function checkConfigCombinations(configs: ReadonlyMap<string, string>): void {
   }
 }
 
+/** A listener of a node, or a controller listener to which it connects. */
+interface Listener {
+  readonly name: string;
+  /** The security protocol, such as SASL_SSL. */
+  readonly protocol: string;
+}
+
 /**
  * Validates the configs that are set when a broker starts.
- * @returns a warning for each replaced value and each unknown name; unknown configs are ignored, as in Kafka
+ * @returns a warning for each replaced value and each ignored name; unknown configs are ignored, as in Kafka
  * @throws KafkaError INVALID_CONFIG for an invalid value
  */
-export function checkBrokerProperties(properties: ReadonlyMap<string, string>): string[] {
+export function checkBrokerProperties(properties: ReadonlyMap<string, string>, listeners: readonly Listener[]): string[] {
   const providers = splitList(properties.get('config.providers'));
+  const listenerNames = listeners.map(({ name }) => name);
   const warnings = [...properties].flatMap(([name, value]) => {
-    const definition = brokerConfigs.get(name) ?? listenerConfigDefinition(name);
+    const definition = brokerConfigDefinition(name);
     if (definition === undefined) return explainIgnoredConfig(name);
     // A placeholder would be taken literally, for example as a password.
     if (providers.some((provider) => value.includes(`\${${provider}:`)))
       throwInvalidConfig(`${name}: has a placeholder, but config.providers are not supported. Set the value itself`);
     checkValue({ ...definition, name }, value);
+    const reason = explainIneffectivePrefix(name, listenerNames);
+    if (reason !== undefined) return `ignoring broker setting ${name}: ${reason}`;
+    const gap = explainUnusedRestriction(name, properties, listeners);
+    if (gap !== undefined) return `broker setting ${name} does not restrict all clients: ${gap}`;
     return explainSubstitution({ ...definition, name }, value) ?? [];
   });
   checkGroupDefaults((name) => Number(properties.get(name) ?? brokerConfigs.get(name)!.default));
   return warnings;
 }
 
-function explainIgnoredConfig(name: string): string {
-  const reason = ignoredConfigs.get(name);
-  if (reason !== undefined) return `ignoring broker setting ${name}: ${reason}`;
-  return name.startsWith('listener.name.')
-    ? `ignoring broker setting ${name}: it has no effect`
-    : `ignoring unknown broker setting ${name}: check the spelling`;
+/** Explains why a restriction has less effect than its name suggests. Apache Kafka has the same rules, so the broker still starts. */
+function explainUnusedRestriction(
+  name: string,
+  properties: ReadonlyMap<string, string>,
+  listeners: readonly Listener[],
+): string | undefined {
+  const { listener, setting } = splitConfigName(name)!;
+  const value = properties.get(name)!.trim().toLowerCase();
+  if (setting === 'allow.everyone.if.no.acl.found' && value === 'false' && !hasAuthorizer(properties))
+    return 'Without authorizer.class.name, every client has full access.';
+  const own = listeners.find((each) => each.name.toLowerCase() === listener);
+  if (own !== undefined && setting.startsWith('sasl.') && !own.protocol.startsWith('SASL_'))
+    return `The listener ${own.name} uses ${own.protocol}, so its clients do not log in with SASL.`;
+  if (setting !== 'ssl.client.auth' || value !== 'required') return undefined;
+  if (own !== undefined)
+    return own.protocol.endsWith('SSL') ? undefined : `The listener ${own.name} uses ${own.protocol}, so its clients do not need TLS.`;
+  const nameFor = (each: Listener) => `${listenerPrefix}${each.name.toLowerCase()}.${setting}`;
+  const skipped = listeners.find((each) => each.protocol === 'SASL_SSL' && !properties.has(nameFor(each)));
+  if (skipped !== undefined)
+    return `It applies only to SSL listeners. To require certificates on ${skipped.name}, set ${nameFor(skipped)}.`;
+  return listeners.some(({ protocol }) => protocol.endsWith('SSL')) ? undefined : 'No listener uses SSL.';
 }
 
-/** Whether this broker or Apache Kafka has a config of this name. */
+function reasonForIgnoring(name: string): string | undefined {
+  return ignoredConfigs.get(splitConfigName(name)?.setting ?? name);
+}
+
+function explainIgnoredConfig(name: string): string {
+  const reason = reasonForIgnoring(name);
+  return reason === undefined
+    ? `ignoring unknown broker setting ${name}: check the spelling`
+    : `ignoring broker setting ${name}: ${reason}`;
+}
+
+/** Whether this broker or Apache Kafka has a config of this name. A listener may also have the configs of plugins. */
 export function isKnownBrokerConfig(name: string): boolean {
-  return brokerConfigs.has(name) || ignoredConfigs.has(name) || name.startsWith('listener.name.');
+  return splitConfigName(name) !== undefined || name.startsWith(listenerPrefix);
 }
 
 /**
@@ -133,20 +174,6 @@ export function checkConfig(resource: ConfigResource, name: string, value: strin
 function checkValue(definition: ConfigDefinition, value: string): void {
   const fault = validateConfigValue(definition, value);
   if (fault !== undefined) throwInvalidConfig(fault);
-}
-
-/**
- * Finds the definition of a config for one listener, such as `listener.name.internal.ssl.client.auth`. The name may also contain a SASL
- * mechanism. Returns undefined for other names.
- */
-export function listenerConfigDefinition(name: string): ConfigDefinition | undefined {
-  if (!name.startsWith('listener.name.')) return undefined;
-  const parts = name.split('.').slice(3);
-  for (; parts.length > 0; parts.shift()) {
-    const definition = brokerConfigs.get(parts.join('.'));
-    if (definition !== undefined) return definition;
-  }
-  return undefined;
 }
 
 function suggestSimilarNames(resource: ConfigResource, name: string): string {

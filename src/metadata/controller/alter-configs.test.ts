@@ -71,7 +71,8 @@ test('min.insync.replicas above the replication factor is stored with a warning,
 
 test.each([
   { name: 'sasl.kerberos.min.time.before.relogin', shown: '58000', reason: 'Kerberos is not supported' },
-  { name: 'listener.name.outside.max.connections', shown: '58000', reason: 'one listener' },
+  { name: 'listener.name.plaintext.max.connections.per.ip', shown: '58000', reason: 'one listener' },
+  { name: 'listener.name.outside.max.connections', shown: '58000', reason: 'no listener outside' },
   { name: 'log.retension.ms', shown: null, reason: 'Did you mean log.retention.ms' },
   { name: 'plugin.password', shown: null, reason: 'unknown broker config' },
 ])('the broker config $name is stored with a warning that omits the value, and is described as $shown', ({ name, shown, reason }) => {

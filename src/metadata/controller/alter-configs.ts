@@ -1,3 +1,4 @@
+import { splitList } from '#notation';
 import type { Steps } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import { type AlterConfigsRequest, type AlterConfigsResponseInput, alterConfigs as api } from '#protocol/apis/alter-configs.ts';
@@ -216,8 +217,14 @@ function findWarnings(state: ControllerState, change: ResourceChange): Warning[]
   const { resource, name } = change;
   const [partition] = resource === 'topic' ? state.image.topics.byName(name)!.partitions : [];
   return partition === undefined
-    ? ineffectiveConfigWarnings(resource, name, changedValues(change))
+    ? ineffectiveConfigWarnings(resource, name, changedValues(change), listenerNames(state))
     : [...topicConfigWarnings(name, changedValues(change), replicationFactorOf(partition)), ...tieringWarnings(state, name, change.after)];
+}
+
+/** The listeners that the brokers have registered, and the controller listeners. */
+function listenerNames({ image, configs }: ControllerState): string[] {
+  const registered = image.brokers.all().flatMap(({ endpoints }) => endpoints.map(({ name }) => name));
+  return [...new Set([...registered, ...splitList(configs.startProperty('controller.listener.names'))])];
 }
 
 function toConfigRecords(change: ResourceChange): MetadataRecord[] {

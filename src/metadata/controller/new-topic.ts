@@ -110,12 +110,17 @@ export function topicConfigWarnings(topic: string, configs: ReadonlyMap<string, 
 }
 
 /** Creates a warning for each config that is stored, but is replaced or has no effect. The values of the latter may be secrets. */
-export function ineffectiveConfigWarnings(resource: ConfigResource, name: string, configs: ReadonlyMap<string, string>): Warning[] {
+export function ineffectiveConfigWarnings(
+  resource: ConfigResource,
+  name: string,
+  configs: ReadonlyMap<string, string>,
+  listeners: readonly string[] = [],
+): Warning[] {
   return [...configs].flatMap(([config, value]): Warning[] => {
     const definition = findConfigDefinition(resource, config);
     const substitution = definition && explainSubstitution(definition, value);
     if (substitution !== undefined) return [{ fields: { resource, name }, message: substitution }];
-    const reason = explainIneffectiveConfig(resource, config);
+    const reason = explainIneffectiveConfig(resource, config, listeners);
     const fields = { resource, name, config: escapeUserInput(config), reason };
     return reason === undefined ? [] : [{ fields, message: 'stored a config that has no effect' }];
   });

@@ -1,4 +1,4 @@
-import { brokerConfigs, type EndpointImage, encodeRecord, listenerConfigDefinition, metadataVersionOf } from '#metadata';
+import { brokerConfigDefinition, type EndpointImage, encodeRecord, metadataVersionOf } from '#metadata';
 import { parseProperties } from '#notation';
 import type { Address } from '#platform';
 import type { SecurityFiles } from '#security';
@@ -68,7 +68,7 @@ function adoptedSecurity(
   const { settings, removed } = securityAfterAdopt(readOwnSecuritySettings(disk, broker), listener, newName);
   for (const name of removed) note(`Removed the setting ${name} from broker ${broker.id}, because it has no such listener.`);
   for (const name of [...settings.keys()]) {
-    const type = (brokerConfigs.get(name) ?? listenerConfigDefinition(name))?.type;
+    const type = brokerConfigDefinition(name)?.type;
     if (type !== undefined && type !== 'password') continue;
     settings.delete(name);
     const advice = type === undefined ? 'This program does not have it' : 'It is secret: add it with --properties=FILE';

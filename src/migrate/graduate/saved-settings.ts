@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { brokerConfigs, isMissingInKafka, listenerConfigDefinition } from '#metadata';
+import { brokerConfigDefinition, brokerConfigs, isMissingInKafka } from '#metadata';
 import { parseProperties } from '#notation';
 import { type Disk, readTextIfExists } from '#platform';
 import { formatProperties } from '#security';
@@ -34,7 +34,7 @@ export async function saveSettings(
 ): Promise<void> {
   const saved: Record<string, string> = {};
   for (const [name, value] of properties) {
-    const type = (brokerConfigs.get(name) ?? listenerConfigDefinition(name))?.type;
+    const type = brokerConfigDefinition(name)?.type;
     if (type === undefined) continue;
     if (isSecuritySetting(name))
       saved[name] = type === 'password' ? hiddenValue : name.endsWith('.location') && value ? resolve(value) : value;

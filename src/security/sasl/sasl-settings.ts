@@ -1,11 +1,9 @@
-import type { ListenerConfigs } from '#metadata';
-import { splitList } from '#notation';
+import { type ListenerConfigs, type MechanismConfigName, saslMechanisms } from '#metadata';
 import { KafkaError } from '#protocol';
 import { parseJaasConfig } from './jaas-config.ts';
 
 /** The SASL mechanisms of logins. Brokers wrap their login in the mechanism KAFKA-LITE-BROKER. */
-export type SaslMechanism = 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'OAUTHBEARER';
-const saslMechanisms: readonly SaslMechanism[] = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'];
+export type SaslMechanism = (typeof saslMechanisms)[number];
 
 const unsecuredHandlerPattern = /(^|\.)OAuthBearerUnsecuredValidatorCallbackHandler$/;
 
@@ -65,7 +63,7 @@ function readJaasOptions(listener: string, jaasConfig: string | undefined): Read
 }
 
 function readTokenSettings(listener: string, configs: ListenerConfigs): TokenSettings {
-  const setting: ListenerConfigs['get'] = (name) => configs.get(name, 'OAUTHBEARER');
+  const setting = <Name extends MechanismConfigName>(name: Name) => configs.get(name, 'OAUTHBEARER');
   const text = setting('sasl.oauthbearer.jwks.endpoint.url') || undefined;
   const acceptsUnsigned = unsecuredHandlerPattern.test(setting('sasl.server.callback.handler.class'));
   if (text === undefined && !acceptsUnsigned)
@@ -74,10 +72,7 @@ function readTokenSettings(listener: string, configs: ListenerConfigs): TokenSet
       'OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url, the URL of the keys that sign the tokens. With unsigned tokens, every client could log in as every user.',
     );
   return {
-    keysUrl:
-      text === undefined
-        ? undefined
-        : parseKeysUrl(listener, text, configs.text('org.apache.kafka.sasl.oauthbearer.allowed.urls', 'OAUTHBEARER')),
+    keysUrl: text === undefined ? undefined : parseKeysUrl(listener, text, setting('org.apache.kafka.sasl.oauthbearer.allowed.urls')),
     keysRefreshMs: setting('sasl.oauthbearer.jwks.endpoint.refresh.ms'),
     jaasOptions: readJaasOptions(listener, setting('sasl.jaas.config')),
     expectedIssuer: setting('sasl.oauthbearer.expected.issuer') || undefined,
@@ -88,11 +83,11 @@ function readTokenSettings(listener: string, configs: ListenerConfigs): TokenSet
 }
 
 /** @param allowed list of allowed URLs. Without it, every URL is allowed, because only the operator of the broker can set the URL */
-function parseKeysUrl(listener: string, text: string, allowed: string | undefined): URL {
+function parseKeysUrl(listener: string, text: string, allowed: readonly string[] | undefined): URL {
   const url = URL.parse(text);
   if (url === null || !['http:', 'https:', 'file:'].includes(url.protocol))
     throw invalidSetting(listener, `sasl.oauthbearer.jwks.endpoint.url=${text} is not an http, https or file URL.`);
-  if (allowed !== undefined && !splitList(allowed).includes(text))
+  if (allowed !== undefined && !allowed.includes(text))
     throw invalidSetting(listener, `sasl.oauthbearer.jwks.endpoint.url=${text} is not in org.apache.kafka.sasl.oauthbearer.allowed.urls.`);
   return url;
 }

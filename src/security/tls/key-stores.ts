@@ -1,12 +1,12 @@
 import { createPrivateKey } from 'node:crypto';
-import type { ConfigName } from '#metadata';
+import type { ListenerConfigName } from '#metadata';
 import { type ClientTls, type Disk, DiskError } from '#platform';
 import { KafkaError } from '#protocol';
 import { jksMagic, readJks } from './jks.ts';
 import { normalizePem } from './pem.ts';
 
 /** Returns the value of a setting such as `ssl.keystore.location`; undefined or null if it is not set. */
-export type SettingReader = (name: ConfigName) => string | null | undefined;
+export type SettingReader = (name: ListenerConfigName) => string | null | undefined;
 
 /** Certificates and keys as PEM, from Kafka's settings. */
 export interface KeyStores {
@@ -37,7 +37,7 @@ const derSequence = 0x30;
  * @throws KafkaError INVALID_CONFIG; the message starts with the name of the setting, and contains no password
  */
 export async function readKeyStores(read: SettingReader, disk: Disk): Promise<KeyStores> {
-  const setting = (name: ConfigName) => read(name) || undefined;
+  const setting = (name: ListenerConfigName) => read(name) || undefined;
   const keyStore = readInlineKeyStore(setting) ?? (await readStore('keystore', setting, disk));
   const authorities = setting('ssl.truststore.certificates');
   const trustStore = authorities === undefined ? (await readStore('truststore', setting, disk))?.cert : normalizePem(authorities);
@@ -95,7 +95,7 @@ function hasUnsupportedCipher(key: Buffer, passphrase: string): boolean {
   }
 }
 
-function readInlineKeyStore(setting: (name: ConfigName) => string | undefined): StoreContent | undefined {
+function readInlineKeyStore(setting: (name: ListenerConfigName) => string | undefined): StoreContent | undefined {
   const key = setting('ssl.keystore.key');
   const chain = setting('ssl.keystore.certificate.chain');
   if (key === undefined && chain === undefined) return undefined;
@@ -106,7 +106,7 @@ function readInlineKeyStore(setting: (name: ConfigName) => string | undefined): 
 
 async function readStore(
   store: StoreKind,
-  setting: (name: ConfigName) => string | undefined,
+  setting: (name: ListenerConfigName) => string | undefined,
   disk: Disk,
 ): Promise<StoreContent | undefined> {
   const name = `ssl.${store}.location` as const;

@@ -1,4 +1,4 @@
-import type { ConfigName } from '#metadata';
+import type { ListenerConfigName } from '#metadata';
 import { splitList } from '#notation';
 import { type ClientAuth, type Disk, isError, isKnownCipher, type Logger, type ServerTls } from '#platform';
 import { KafkaError } from '#protocol';
@@ -20,7 +20,7 @@ export async function readServerTls(
   // Without this check, everyone with a certificate of a public authority could log in.
   if (ca === undefined && (clientAuth === 'requested' || clientAuth === 'required'))
     throw new KafkaError('INVALID_CONFIG', `ssl.client.auth=${clientAuth}: ssl.truststore.location is missing`);
-  const readSupported = (name: ConfigName, isSupported: (value: string) => boolean): string[] => {
+  const readSupported = (name: ListenerConfigName, isSupported: (value: string) => boolean): string[] => {
     const values = splitList(read(name));
     const ignored = values.filter((value) => !isSupported(value));
     if (ignored.length === 0) return values;

@@ -66,7 +66,7 @@ describe.skipIf(program === undefined)('the settings of Apache Kafka', () => {
     );
 
     expect(properties.length).toBeGreaterThan(1000);
-    expect(properties.filter((property) => isRefused(() => checkBrokerProperties(new Map([property]))))).toEqual([]);
+    expect(properties.filter((property) => isRefused(() => checkBrokerProperties(new Map([property]), [])))).toEqual([]);
   });
 
   test('the validators of brokers, topics and groups accept what those of Kafka accept, except for the listed settings', () => {
@@ -82,7 +82,7 @@ describe.skipIf(program === undefined)('the settings of Apache Kafka', () => {
   test("a plugin's class is refused only if it decides about access", () => {
     const names = settings.map(({ name }) => name).filter((name) => /\.(class|providers|assignors|reporters)\b/.test(name));
 
-    const refused = names.filter((name) => isRefused(() => checkBrokerProperties(new Map([[name, 'org.example.Plugin']]))));
+    const refused = names.filter((name) => isRefused(() => checkBrokerProperties(new Map([[name, 'org.example.Plugin']]), [])));
 
     expect(refused).toEqual(Object.keys(refusedClasses));
   });
