@@ -181,6 +181,8 @@ function checkVerifier(setUp: SetUp, listener: SaslListener, mechanism: string, 
   setUp.refuse(
     `OAUTHBEARER would accept unsigned tokens, so every client could log in as every user. Remove it from ${setUp.sourceOf('sasl.enabled.mechanisms')}, or add the keys of your identity provider:`,
     `${setUp.variableOf('sasl.oauthbearer.jwks.endpoint.url')}: https://...`,
+    `${setUp.variableOf('sasl.oauthbearer.expected.issuer')}: ...`,
+    `${setUp.variableOf('sasl.oauthbearer.expected.audience')}: ...`,
   );
 }
 

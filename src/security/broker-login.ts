@@ -2,7 +2,7 @@ import type { ListenerConfigs, MechanismConfigName } from '#metadata';
 import { KafkaError } from '#protocol';
 import type { SaslClient } from '#transport';
 import { type ClientSettingsOptions, readLogin } from './clients/client-settings.ts';
-import { readSaslSettings } from './sasl/sasl-settings.ts';
+import { readSaslMechanisms } from './sasl/sasl-settings.ts';
 
 /** The settings of a Kafka client that a broker also uses for its own login. */
 const loginSettings: readonly MechanismConfigName[] = [
@@ -33,7 +33,7 @@ export interface BrokerLoginOptions extends Omit<ClientSettingsOptions, 'setting
  * @throws KafkaError INVALID_CONFIG if the settings contain no usable login. The message names the settings to add.
  */
 export function readBrokerLogin({ listener, mechanismSetting, configs, ...platform }: BrokerLoginOptions): BrokerLogin {
-  const { mechanisms } = readSaslSettings(listener, configs);
+  const mechanisms = readSaslMechanisms(listener, configs);
   const mechanism = mechanisms.find((name) => name === configs.get(mechanismSetting));
   const prefix = `listener.name.${listener.toLowerCase()}.${mechanism?.toLowerCase() ?? 'MECHANISM'}.`;
   const missingLogin = (problem: string) =>

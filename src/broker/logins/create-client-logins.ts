@@ -34,7 +34,7 @@ export function createClientLogins(
   };
   const listeners = servers.flatMap(({ listener }) => {
     if (!usesSasl(listener)) return [];
-    const settings = readSaslSettings(listener.name, configs.ofListener(listener.name));
+    const settings = readSaslSettings(listener.name, configs.ofListener(listener.name), (message) => log.warn({}, message));
     const brokerLogin = brokerLogins.get(listener.name);
     return [[listener.name, new ListenerLogins({ ...common, listener, settings, credentials, brokerLogin })] as const];
   });

@@ -93,10 +93,6 @@ const namesByReason: readonly (readonly [reason: string, names: string])[] = [
     'group.streams.assignors group.streams.num.warmup.replicas group.streams.rack.aware.assignment.tags',
   ],
   ['Topology descriptions of streams groups need a Java plugin, and are not stored.', 'group.streams.topology.description.plugin.class'],
-  [
-    'Tokens are checked against sasl.oauthbearer.expected.issuer and sasl.oauthbearer.expected.audience, which are optional.',
-    'sasl.oauthbearer.allow.unverified.audience sasl.oauthbearer.allow.unverified.issuer',
-  ],
   ['Share groups support only the assignor named simple.', 'group.share.assignors'],
   ['Regular expressions are re-evaluated whenever a topic is created or deleted.', 'group.consumer.regex.refresh.interval.ms'],
   ['Brokers always verify that a partition belongs to the transaction.', 'transaction.partition.verification.enable'],

@@ -2,12 +2,18 @@ import { expect, test } from 'vitest';
 import { EffectiveConfigs } from '#metadata';
 import { readSaslSettings } from './sasl-settings.ts';
 
-const read = (settings: Readonly<Record<string, string | undefined>>) =>
+const read = (settings: Readonly<Record<string, string | undefined>>, warnings: string[] = []) =>
   readSaslSettings(
     'CLIENTS',
     new EffectiveConfigs({ nodeId: 1, properties: new Map(Object.entries(settings) as [string, string][]) }).ofListener('CLIENTS'),
+    (message) => warnings.push(message),
   );
 const keysUrl = 'https://issuer.example/keys';
+const signed = { 'sasl.enabled.mechanisms': 'OAUTHBEARER', 'sasl.oauthbearer.jwks.endpoint.url': keysUrl };
+const issuer = { 'sasl.oauthbearer.expected.issuer': 'ours' };
+const audience = { 'sasl.oauthbearer.expected.audience': 'kafka' };
+const anyIssuer = { 'listener.name.clients.oauthbearer.sasl.oauthbearer.allow.unverified.issuer': 'true' };
+const anyAudience = { 'sasl.oauthbearer.allow.unverified.audience': 'true' };
 
 test('settings for one mechanism override those for all mechanisms', () => {
   const { maxReauthMs } = read({
@@ -34,7 +40,30 @@ test.each([
     },
     error: 'is not in org.apache.kafka.sasl.oauthbearer.allowed.urls',
   },
+  { settings: signed, error: 'needs sasl.oauthbearer.expected.issuer and sasl.oauthbearer.expected.audience.' },
+  { settings: { ...signed, ...anyAudience }, error: 'needs sasl.oauthbearer.expected.issuer.' },
+  { settings: { ...signed, ...audience, 'sasl.oauthbearer.expected.issuer': ' ' }, error: 'needs sasl.oauthbearer.expected.issuer.' },
+  { settings: { ...signed, ...issuer, ...anyIssuer }, error: 'needs sasl.oauthbearer.expected.audience.' },
   { settings: { 'plain.sasl.jaas.config': 'user_alice=secret' }, error: 'not a JAAS configuration' },
 ])('a broker does not start with $settings', ({ settings, error }) => {
   expect(() => read(settings)).toThrow(expect.objectContaining({ errorName: 'INVALID_CONFIG', message: expect.stringContaining(error) }));
+});
+
+test('a listener accepts any issuer and audience only on request, and warns', () => {
+  const warnings: string[] = [];
+
+  expect(read({ ...signed, ...anyIssuer, ...anyAudience }, warnings).tokens).toMatchObject({
+    expectedIssuer: undefined,
+    expectedAudience: [],
+  });
+  expect(warnings).toEqual([expect.stringContaining('any issuer'), expect.stringContaining('any audience')]);
+});
+
+test('an expected issuer and audience apply even if unverified ones are allowed, as in Kafka', () => {
+  const warnings: string[] = [];
+
+  const { tokens } = read({ ...signed, ...issuer, ...audience, ...anyIssuer, ...anyAudience }, warnings);
+
+  expect(tokens).toMatchObject({ expectedIssuer: 'ours', expectedAudience: ['kafka'] });
+  expect(warnings).toEqual([]);
 });

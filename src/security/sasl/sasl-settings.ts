@@ -14,7 +14,9 @@ export interface TokenSettings {
   readonly keysRefreshMs: number;
   /** The options of `sasl.jaas.config`. Those named `ssl.*` apply to the requests for keys. */
   readonly jaasOptions: ReadonlyMap<string, string>;
+  /** Undefined if any issuer is accepted. */
   readonly expectedIssuer: string | undefined;
+  /** Empty if any audience is accepted. */
   readonly expectedAudience: readonly string[];
   /** Name of the claim that contains the user name. */
   readonly subjectClaim: string;
@@ -34,17 +36,29 @@ export interface SaslSettings {
   readonly tokens: TokenSettings | undefined;
 }
 
-/** Reads the SASL settings of a listener. @throws KafkaError INVALID_CONFIG */
-export function readSaslSettings(listener: string, configs: ListenerConfigs): SaslSettings {
+type Warn = (message: string) => void;
+
+/** Reads the mechanisms that a listener offers. @throws KafkaError INVALID_CONFIG */
+export function readSaslMechanisms(listener: string, configs: ListenerConfigs): SaslMechanism[] {
   const mechanisms = configs.get('sasl.enabled.mechanisms').flatMap((name) => saslMechanisms.filter((known) => known === name));
   if (mechanisms.length === 0)
     throw invalidSetting(listener, `sasl.enabled.mechanisms has no supported mechanism. Use ${saslMechanisms.join(', ')}.`);
+  return mechanisms;
+}
+
+/**
+ * Reads the SASL settings of a listener.
+ * @param warn receives a message for each check that is turned off, and for settings without effect
+ * @throws KafkaError INVALID_CONFIG
+ */
+export function readSaslSettings(listener: string, configs: ListenerConfigs, warn: Warn): SaslSettings {
+  const mechanisms = readSaslMechanisms(listener, configs);
   return {
     mechanisms,
     maxReauthMs: new Map(mechanisms.map((mechanism) => [mechanism, configs.get('connections.max.reauth.ms', mechanism)])),
     failureDelayMs: configs.get('connection.failed.authentication.delay.ms'),
     staticUsers: readStaticUsers(listener, configs.get('sasl.jaas.config', 'PLAIN')),
-    tokens: mechanisms.includes('OAUTHBEARER') ? readTokenSettings(listener, configs) : undefined,
+    tokens: mechanisms.includes('OAUTHBEARER') ? readTokenSettings(listener, configs, warn) : undefined,
   };
 }
 
@@ -62,7 +76,7 @@ function readJaasOptions(listener: string, jaasConfig: string | undefined): Read
   }
 }
 
-function readTokenSettings(listener: string, configs: ListenerConfigs): TokenSettings {
+function readTokenSettings(listener: string, configs: ListenerConfigs, warn: Warn): TokenSettings {
   const setting = <Name extends MechanismConfigName>(name: Name) => configs.get(name, 'OAUTHBEARER');
   const text = setting('sasl.oauthbearer.jwks.endpoint.url') || undefined;
   const acceptsUnsigned = unsecuredHandlerPattern.test(setting('sasl.server.callback.handler.class'));
@@ -71,7 +85,7 @@ function readTokenSettings(listener: string, configs: ListenerConfigs): TokenSet
       listener,
       'OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url, the URL of the keys that sign the tokens. With unsigned tokens, every client could log in as every user.',
     );
-  return {
+  const settings: TokenSettings = {
     keysUrl: text === undefined ? undefined : parseKeysUrl(listener, text, setting('org.apache.kafka.sasl.oauthbearer.allowed.urls')),
     keysRefreshMs: setting('sasl.oauthbearer.jwks.endpoint.refresh.ms'),
     jaasOptions: readJaasOptions(listener, setting('sasl.jaas.config')),
@@ -80,6 +94,27 @@ function readTokenSettings(listener: string, configs: ListenerConfigs): TokenSet
     subjectClaim: setting('sasl.oauthbearer.sub.claim.name') || 'sub',
     clockSkewSeconds: setting('sasl.oauthbearer.clock.skew.seconds'),
   };
+  if (settings.keysUrl !== undefined) checkExpectedClaims(listener, settings, configs, warn);
+  return settings;
+}
+
+/**
+ * Requires an expected issuer and audience, as Apache Kafka 4.4 does. An identity provider signs the tokens of all tenants and services with
+ * the same keys, so a signature alone lets strangers in (CVE-2026-110952).
+ */
+function checkExpectedClaims(listener: string, settings: TokenSettings, configs: ListenerConfigs, warn: Warn): void {
+  const isMissing = { issuer: settings.expectedIssuer === undefined, audience: settings.expectedAudience.length === 0 };
+  const missing = (['issuer', 'audience'] as const).filter((claim) => isMissing[claim]);
+  const required = missing.filter((claim) => !configs.get(`sasl.oauthbearer.allow.unverified.${claim}`, 'OAUTHBEARER'));
+  if (required.length > 0) {
+    const expected = required.map((claim) => `sasl.oauthbearer.expected.${claim}`).join(' and ');
+    const switches = required.map((claim) => `sasl.oauthbearer.allow.unverified.${claim}=true`).join(' and ');
+    throw invalidSetting(
+      listener,
+      `OAUTHBEARER needs ${expected}. Otherwise tokens for other tenants or services could log in. To accept that, set ${switches}.`,
+    );
+  }
+  for (const claim of missing) warn(`listener ${listener} accepts access tokens with any ${claim}. Set sasl.oauthbearer.expected.${claim}`);
 }
 
 /** @param allowed list of allowed URLs. Without it, every URL is allowed, because only the operator of the broker can set the URL */

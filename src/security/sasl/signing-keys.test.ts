@@ -19,7 +19,7 @@ afterEach(() => {
 function createKey(kid: string | undefined, alg: 'ES256' | 'EdDSA' = 'ES256') {
   const { publicKey, privateKey } = alg === 'ES256' ? generateKeyPairSync('ec', { namedCurve: 'P-256' }) : generateKeyPairSync('ed25519');
   const sign = (header: { kid?: string } = kid === undefined ? {} : { kid }) =>
-    new SignJWT({ sub: 'alice', iat: 0, exp: 1e9 }).setProtectedHeader({ alg, ...header }).sign(privateKey);
+    new SignJWT({ sub: 'alice', iss: 'provider', aud: 'kafka', iat: 0, exp: 1e9 }).setProtectedHeader({ alg, ...header }).sign(privateKey);
   return { jwk: { ...publicKey.export({ format: 'jwk' }), kid }, sign };
 }
 
@@ -44,12 +44,15 @@ async function start(answer: Answer, tls?: { cert: string; key: string; jaasOpti
     'sasl.enabled.mechanisms': 'OAUTHBEARER',
     'sasl.oauthbearer.jwks.endpoint.url': `${tls === undefined ? 'http' : 'https'}://127.0.0.1:${(server.address() as { port: number }).port}/`,
     'sasl.oauthbearer.jwks.endpoint.refresh.ms': String(refreshMs),
+    'sasl.oauthbearer.expected.issuer': 'provider',
+    'sasl.oauthbearer.expected.audience': 'kafka',
     'oauthbearer.sasl.jaas.config': `OAuthBearerLoginModule required ${tls?.jaasOptions ?? ''};`,
   };
   const clock = new FakeClock();
   const { tokens } = readSaslSettings(
     'CLIENTS',
     new EffectiveConfigs({ nodeId: 1, properties: new Map(Object.entries(settings)) }).ofListener('CLIENTS'),
+    () => {},
   );
   const validator = new TokenValidator({ settings: tokens!, clock, disk: memoryDisk(), log: silentLogger });
   const accepts = async (token: Promise<string>) => (await validator.validate(await token)) !== undefined;

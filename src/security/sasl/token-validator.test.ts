@@ -51,6 +51,8 @@ test.each([
   { because: 'it never expires', token: () => sign({ exp: undefined }) },
   { because: 'it has no issue time', token: () => sign({ iat: undefined }) },
   { because: 'another issuer signed it', token: () => sign({ iss: 'https://other.example' }) },
+  { because: 'it has no issuer', token: () => sign({ iss: undefined }) },
+  { because: 'it has no audience', token: () => sign({ aud: undefined }) },
   { because: 'it is for another service', token: () => sign({ aud: 'mail' }) },
   { because: 'it has no user', token: () => sign({ sub: undefined }) },
   { because: 'its user is blank', token: () => sign({ sub: ' ' }) },
@@ -70,10 +72,10 @@ test.each([
   expect(await validator.validate(await token())).toBeUndefined();
 });
 
-test('a token with an audience is rejected if no audience is expected, as in Kafka', async () => {
+test('a token may have any audience or none if no audience is expected, as in Kafka', async () => {
   const { validator } = await createValidator({ expectedAudience: [] });
 
-  expect(await validator.validate(await sign())).toBeUndefined();
+  expect(await validator.validate(await sign({ aud: 'mail' }))).toMatchObject({ subject: 'alice' });
   expect(await validator.validate(await sign({ aud: undefined }))).toMatchObject({ subject: 'alice' });
 });
 

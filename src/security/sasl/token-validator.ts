@@ -66,9 +66,7 @@ export class TokenValidator {
   }
 
   #readClaims(claims: JWTPayload): ValidToken {
-    const { subjectClaim, expectedAudience } = this.#settings;
-    if (claims.aud !== undefined && expectedAudience.length === 0)
-      throw new Error('it has an audience, but sasl.oauthbearer.expected.audience is not set');
+    const { subjectClaim } = this.#settings;
     const subject = claims[subjectClaim];
     if (typeof subject !== 'string' || subject.trim() === '') throw new Error(`its claim "${subjectClaim}" is missing`);
     return { subject: subject.trim(), expiresAt: claims.exp! * 1000 };

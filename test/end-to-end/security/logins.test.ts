@@ -22,7 +22,7 @@ beforeAll(async () => {
   const { publicKey, privateKey } = await generateKeyPair('RS256');
   const keys = join(directory, 'keys.json');
   writeFileSync(keys, JSON.stringify({ keys: [{ ...(await exportJWK(publicKey)), kid: 'one', alg: 'RS256' }] }));
-  token = await new SignJWT({ scope: 'kafka' })
+  token = await new SignJWT({ scope: 'kafka', iss: 'provider', aud: 'kafka' })
     .setProtectedHeader({ alg: 'RS256', kid: 'one' })
     .setSubject('carol')
     .setIssuedAt()
@@ -44,6 +44,8 @@ beforeAll(async () => {
           'org.apache.kafka.common.security.plain.PlainLoginModule required user_admin="root";',
         ],
         ['sasl.oauthbearer.jwks.endpoint.url', `file://${keys}`],
+        ['sasl.oauthbearer.expected.issuer', 'provider'],
+        ['sasl.oauthbearer.expected.audience', 'kafka'],
         ['authorizer.class.name', 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'],
         ['super.users', 'User:admin;User:alice;User:carol'],
       ]),
