@@ -1,6 +1,6 @@
 import { decodeText, splitList } from '#notation';
 import { type Disk, InvalidInputError } from '#platform';
-import { type JaasConfig, parseJaasConfig, parseJaasFile } from '#security';
+import { classifyCallbackHandler, isPluginModule, type JaasConfig, parseJaasConfig, parseJaasFile } from '#security';
 import { beforeBitnamiCopy, findBitnamiFile } from './certificates.ts';
 import type { SetUp } from './set-up.ts';
 
@@ -114,6 +114,8 @@ function fillFromJaasFile(setUp: SetUp, listeners: readonly SaslListener[], isOp
     const entries = sections.get(`${listener.name.toLowerCase()}.KafkaServer`) ?? sections.get('KafkaServer') ?? [];
     if (entries.length === 0 && !isOptional && !isComplete(listener))
       setUp.refuse(`${path} has no section KafkaServer, so the listener ${listener.name} has no users. Add the section.`);
+    for (const { module } of entries.filter(isPluginModule))
+      setUp.notes.push(`${path}: ignoring ${module} for the listener ${listener.name}.`);
     for (const mechanism of listener.mechanisms) {
       if (listener.find(mechanism, 'sasl.jaas.config') !== undefined) continue;
       // In Java, the login of the broker itself can come from the module of another mechanism.
@@ -174,7 +176,7 @@ function isStoredInZooKeeper(setUp: SetUp, listener: SaslListener, mechanism: st
 /** Refuses logins that Java code would verify, and tokens that nothing verifies. */
 function checkVerifier(setUp: SetUp, listener: SaslListener, mechanism: string, allowsUnsignedTokens: boolean): void {
   const handler = listener.find(mechanism, 'sasl.server.callback.handler.class');
-  if (handler !== undefined && !setUp.get(handler)!.startsWith('org.apache.kafka.'))
+  if (handler !== undefined && classifyCallbackHandler(setUp.get(handler)!) === 'plugin')
     setUp.refuse(`${setUp.sourceOf(handler)}: Java classes cannot verify logins here. Remove it, and list the users in sasl.jaas.config.`);
   if (mechanism !== 'OAUTHBEARER' || listener.find(mechanism, 'sasl.oauthbearer.jwks.endpoint.url') !== undefined) return;
   if (handler !== undefined && allowsUnsignedTokens) return;

@@ -42,6 +42,7 @@ export { ClientLogins } from './sasl/client-logins.ts';
 export { type JaasConfig, parseJaasConfig, parseJaasFile } from './sasl/jaas-config.ts';
 export { ListenerLogins } from './sasl/listener-logins.ts';
 export { LoginLimiter } from './sasl/login-limiter.ts';
+export { classifyCallbackHandler, isPluginModule } from './sasl/login-plugins.ts';
 export { LoginSlots } from './sasl/login-slots.ts';
 export { readSaslSettings } from './sasl/sasl-settings.ts';
 export { createScramCredential, createScramUpsertion, hasOtherPassword } from './scram.ts';

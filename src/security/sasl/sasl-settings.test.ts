@@ -44,6 +44,19 @@ test.each([
   { settings: { ...signed, ...anyAudience }, error: 'needs sasl.oauthbearer.expected.issuer.' },
   { settings: { ...signed, ...audience, 'sasl.oauthbearer.expected.issuer': ' ' }, error: 'needs sasl.oauthbearer.expected.issuer.' },
   { settings: { ...signed, ...issuer, ...anyIssuer }, error: 'needs sasl.oauthbearer.expected.audience.' },
+  {
+    settings: { 'listener.name.clients.plain.sasl.server.callback.handler.class': 'org.example.Ldap' },
+    error: 'org.example.Ldap: Java classes cannot verify logins',
+  },
+  {
+    settings: {
+      ...signed,
+      ...issuer,
+      ...audience,
+      'sasl.server.callback.handler.class': 'org.example.OAuthBearerValidatorCallbackHandler',
+    },
+    error: 'Java classes cannot verify logins',
+  },
   { settings: { 'plain.sasl.jaas.config': 'user_alice=secret' }, error: 'not a JAAS configuration' },
 ])('a broker does not start with $settings', ({ settings, error }) => {
   expect(() => read(settings)).toThrow(expect.objectContaining({ errorName: 'INVALID_CONFIG', message: expect.stringContaining(error) }));
@@ -66,4 +79,31 @@ test('an expected issuer and audience apply even if unverified ones are allowed,
 
   expect(tokens).toMatchObject({ expectedIssuer: 'ours', expectedAudience: ['kafka'] });
   expect(warnings).toEqual([]);
+});
+
+test('the Java class of a mechanism that is not enabled does not stop a broker', () => {
+  expect(read({ 'listener.name.clients.oauthbearer.sasl.server.callback.handler.class': 'org.example.Tokens' }).tokens).toBeUndefined();
+});
+
+test("the options of Kafka's handler for unsigned tokens apply", () => {
+  const options = 'RequiredScope="read write" ScopeClaimName=scp PrincipalClaimName=name AllowableClockSkewMs=2000';
+  const warnings: string[] = [];
+  const settings = {
+    'sasl.enabled.mechanisms': 'OAUTHBEARER',
+    'sasl.server.callback.handler.class': 'OAuthBearerUnsecuredValidatorCallbackHandler',
+    'sasl.jaas.config': `OAuthBearerLoginModule required ${options.replace(/\w+=/g, 'unsecuredValidator$&')};`,
+  };
+
+  const { tokens } = read(settings, warnings);
+
+  expect(tokens).toMatchObject({ required: { scopes: ['read', 'write'], claim: 'scp' }, subjectClaim: 'name', clockSkewSeconds: 2 });
+  expect(warnings).toEqual([]);
+});
+
+test('a login module and JAAS options without effect cause one warning, which omits the values', () => {
+  const warnings: string[] = [];
+
+  read({ 'sasl.jaas.config': 'org.example.Module required user_a="b" oauth.custom.claim.check="secret" ssl.protocol=TLSv1.3;' }, warnings);
+
+  expect(warnings).toEqual(['listener CLIENTS: ignoring org.example.Module, oauth.custom.claim.check, ssl.protocol in sasl.jaas.config']);
 });

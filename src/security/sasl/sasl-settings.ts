@@ -1,11 +1,10 @@
 import { type ListenerConfigs, type MechanismConfigName, saslMechanisms } from '#metadata';
 import { KafkaError } from '#protocol';
-import { parseJaasConfig } from './jaas-config.ts';
+import { type JaasConfig, parseJaasConfig } from './jaas-config.ts';
+import { classifyCallbackHandler, findIgnoredJaasParts, hasValidatorOptions } from './login-plugins.ts';
 
 /** The SASL mechanisms of logins. Brokers wrap their login in the mechanism KAFKA-LITE-BROKER. */
 export type SaslMechanism = (typeof saslMechanisms)[number];
-
-const unsecuredHandlerPattern = /(^|\.)OAuthBearerUnsecuredValidatorCallbackHandler$/;
 
 /** Settings of OAUTHBEARER (`sasl.oauthbearer.*`). */
 export interface TokenSettings {
@@ -21,6 +20,8 @@ export interface TokenSettings {
   /** Name of the claim that contains the user name. */
   readonly subjectClaim: string;
   readonly clockSkewSeconds: number;
+  /** The scopes that a token must have, and the name of the claim that contains them. */
+  readonly required?: { readonly scopes: readonly string[]; readonly claim: string };
 }
 
 /** SASL settings of one listener. */
@@ -53,6 +54,7 @@ export function readSaslMechanisms(listener: string, configs: ListenerConfigs): 
  */
 export function readSaslSettings(listener: string, configs: ListenerConfigs, warn: Warn): SaslSettings {
   const mechanisms = readSaslMechanisms(listener, configs);
+  checkPlugins(listener, mechanisms, configs, warn);
   return {
     mechanisms,
     maxReauthMs: new Map(mechanisms.map((mechanism) => [mechanism, configs.get('connections.max.reauth.ms', mechanism)])),
@@ -62,15 +64,33 @@ export function readSaslSettings(listener: string, configs: ListenerConfigs, war
   };
 }
 
+/** Refuses Java code that verifies logins, because it may reject users whom this broker would accept. */
+function checkPlugins(listener: string, mechanisms: readonly SaslMechanism[], configs: ListenerConfigs, warn: Warn): void {
+  const ignored = mechanisms.flatMap((mechanism) => {
+    const className = configs.get('sasl.server.callback.handler.class', mechanism);
+    const handler = classifyCallbackHandler(className);
+    if (handler === 'plugin') {
+      const fix = mechanism === 'OAUTHBEARER' ? 'set sasl.oauthbearer.jwks.endpoint.url' : 'create the users with `user add`';
+      throw invalidSetting(
+        listener,
+        `sasl.server.callback.handler.class=${className}: Java classes cannot verify logins here. Remove it, and ${fix}.`,
+      );
+    }
+    const jaas = readJaasConfig(listener, configs.get('sasl.jaas.config', mechanism));
+    return jaas === undefined ? [] : findIgnoredJaasParts(jaas, handler);
+  });
+  if (ignored.length > 0) warn(`listener ${listener}: ignoring ${[...new Set(ignored)].join(', ')} in sasl.jaas.config`);
+}
+
 function readStaticUsers(listener: string, jaasConfig: string | undefined): ReadonlyMap<string, string> {
-  const options = [...readJaasOptions(listener, jaasConfig)];
+  const options = [...(readJaasConfig(listener, jaasConfig)?.options ?? [])];
   return new Map(options.flatMap(([name, value]) => (name.startsWith('user_') ? [[name.slice('user_'.length), value] as const] : [])));
 }
 
-function readJaasOptions(listener: string, jaasConfig: string | undefined): ReadonlyMap<string, string> {
-  if (jaasConfig === undefined || jaasConfig === '') return new Map();
+function readJaasConfig(listener: string, jaasConfig: string | undefined): JaasConfig | undefined {
+  if (jaasConfig === undefined || jaasConfig === '') return undefined;
   try {
-    return parseJaasConfig(jaasConfig).options;
+    return parseJaasConfig(jaasConfig);
   } catch (error) {
     throw invalidSetting(listener, `sasl.jaas.config: ${(error as Error).message}`);
   }
@@ -79,42 +99,62 @@ function readJaasOptions(listener: string, jaasConfig: string | undefined): Read
 function readTokenSettings(listener: string, configs: ListenerConfigs, warn: Warn): TokenSettings {
   const setting = <Name extends MechanismConfigName>(name: Name) => configs.get(name, 'OAUTHBEARER');
   const text = setting('sasl.oauthbearer.jwks.endpoint.url') || undefined;
-  const acceptsUnsigned = unsecuredHandlerPattern.test(setting('sasl.server.callback.handler.class'));
-  if (text === undefined && !acceptsUnsigned)
+  const handler = classifyCallbackHandler(setting('sasl.server.callback.handler.class'));
+  if (text === undefined && handler !== 'unsigned tokens')
     throw invalidSetting(
       listener,
       'OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url, the URL of the keys that sign the tokens. With unsigned tokens, every client could log in as every user.',
     );
+  const jaasOptions = readJaasConfig(listener, setting('sasl.jaas.config'))?.options ?? new Map<string, string>();
+  const option = (name: string) => (hasValidatorOptions(handler) && jaasOptions.get(`unsecuredValidator${name}`)?.trim()) || undefined;
+  const [scopes, skewMs] = [option('RequiredScope'), option('AllowableClockSkewMs')];
+  if (skewMs !== undefined && !/^\d+$/.test(skewMs))
+    throw invalidSetting(listener, `sasl.jaas.config: unsecuredValidatorAllowableClockSkewMs=${skewMs}: must be at least 0.`);
   const settings: TokenSettings = {
     keysUrl: text === undefined ? undefined : parseKeysUrl(listener, text, setting('org.apache.kafka.sasl.oauthbearer.allowed.urls')),
     keysRefreshMs: setting('sasl.oauthbearer.jwks.endpoint.refresh.ms'),
-    jaasOptions: readJaasOptions(listener, setting('sasl.jaas.config')),
+    jaasOptions,
     expectedIssuer: setting('sasl.oauthbearer.expected.issuer') || undefined,
     expectedAudience: setting('sasl.oauthbearer.expected.audience'),
-    subjectClaim: setting('sasl.oauthbearer.sub.claim.name') || 'sub',
-    clockSkewSeconds: setting('sasl.oauthbearer.clock.skew.seconds'),
+    subjectClaim: option('PrincipalClaimName') ?? (setting('sasl.oauthbearer.sub.claim.name') || 'sub'),
+    clockSkewSeconds: skewMs === undefined ? setting('sasl.oauthbearer.clock.skew.seconds') : Number(skewMs) / 1000,
+    ...(scopes !== undefined && { required: { scopes: scopes.split(/\s+/), claim: option('ScopeClaimName') ?? 'scope' } }),
   };
   if (settings.keysUrl !== undefined) checkExpectedClaims(listener, settings, configs, warn);
   return settings;
 }
+
+const expectedClaims = [
+  {
+    claim: 'issuer',
+    setting: 'sasl.oauthbearer.expected.issuer',
+    waiver: 'sasl.oauthbearer.allow.unverified.issuer',
+    isSet: ({ expectedIssuer }: TokenSettings) => expectedIssuer !== undefined,
+  },
+  {
+    claim: 'audience',
+    setting: 'sasl.oauthbearer.expected.audience',
+    waiver: 'sasl.oauthbearer.allow.unverified.audience',
+    isSet: ({ expectedAudience }: TokenSettings) => expectedAudience.length > 0,
+  },
+] as const;
 
 /**
  * Requires an expected issuer and audience, as Apache Kafka 4.4 does. An identity provider signs the tokens of all tenants and services with
  * the same keys, so a signature alone lets strangers in (CVE-2026-110952).
  */
 function checkExpectedClaims(listener: string, settings: TokenSettings, configs: ListenerConfigs, warn: Warn): void {
-  const isMissing = { issuer: settings.expectedIssuer === undefined, audience: settings.expectedAudience.length === 0 };
-  const missing = (['issuer', 'audience'] as const).filter((claim) => isMissing[claim]);
-  const required = missing.filter((claim) => !configs.get(`sasl.oauthbearer.allow.unverified.${claim}`, 'OAUTHBEARER'));
+  const missing = expectedClaims.filter(({ isSet }) => !isSet(settings));
+  const required = missing.filter(({ waiver }) => !configs.get(waiver, 'OAUTHBEARER'));
   if (required.length > 0) {
-    const expected = required.map((claim) => `sasl.oauthbearer.expected.${claim}`).join(' and ');
-    const switches = required.map((claim) => `sasl.oauthbearer.allow.unverified.${claim}=true`).join(' and ');
+    const names = required.map(({ setting }) => setting).join(' and ');
+    const waivers = required.map(({ waiver }) => `${waiver}=true`).join(' and ');
     throw invalidSetting(
       listener,
-      `OAUTHBEARER needs ${expected}. Otherwise tokens for other tenants or services could log in. To accept that, set ${switches}.`,
+      `OAUTHBEARER needs ${names}. Otherwise tokens for other tenants or services could log in. To accept that, set ${waivers}.`,
     );
   }
-  for (const claim of missing) warn(`listener ${listener} accepts access tokens with any ${claim}. Set sasl.oauthbearer.expected.${claim}`);
+  for (const { claim, setting } of missing) warn(`listener ${listener} accepts access tokens with any ${claim}. Set ${setting}`);
 }
 
 /** @param allowed list of allowed URLs. Without it, every URL is allowed, because only the operator of the broker can set the URL */

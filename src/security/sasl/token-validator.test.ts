@@ -94,3 +94,14 @@ test('tokens without a signature are accepted only without keys', async () => {
 
   expect(await validator.validate(new UnsecuredJWT(claims).encode())).toMatchObject({ subject: 'alice' });
 });
+
+test.each([
+  { scp: ['read', 'write', 'other'], isValid: true },
+  { scp: 'write read', isValid: true },
+  { scp: 'read', isValid: false },
+  { scp: undefined, isValid: false },
+])('a token with the scopes $scp is valid only if it has all required ones', async ({ scp, isValid }) => {
+  const { validator } = await createValidator({ required: { scopes: ['read', 'write'], claim: 'scp' } });
+
+  expect((await validator.validate(await sign({ scp }))) !== undefined).toBe(isValid);
+});

@@ -66,9 +66,16 @@ export class TokenValidator {
   }
 
   #readClaims(claims: JWTPayload): ValidToken {
-    const { subjectClaim } = this.#settings;
+    const { subjectClaim, required } = this.#settings;
+    const missing = required?.scopes.find((scope) => !scopesOf(claims[required.claim]).includes(scope));
+    if (missing !== undefined) throw new Error(`it lacks the scope "${missing}"`);
     const subject = claims[subjectClaim];
     if (typeof subject !== 'string' || subject.trim() === '') throw new Error(`its claim "${subjectClaim}" is missing`);
     return { subject: subject.trim(), expiresAt: claims.exp! * 1000 };
   }
+}
+
+/** Reads a claim with scopes: a list, or a text with spaces between them (RFC 8693). */
+function scopesOf(claim: unknown): readonly unknown[] {
+  return typeof claim === 'string' ? claim.split(' ') : Array.isArray(claim) ? claim : [];
 }
