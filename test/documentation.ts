@@ -59,7 +59,7 @@ function renderConfiguration(): string {
     '',
     '## Ignored broker settings of Apache Kafka',
     '',
-    'A broker logs a warning and ignores these settings, so that you can use an existing `server.properties` unchanged.',
+    'A broker logs a warning and ignores these settings, so that you can use an existing `server.properties` unchanged. None of them restricts who may connect or log in.',
     '',
     '| because | settings |',
     '|---|---|',

@@ -173,8 +173,8 @@ test('invalid config values are rejected at broker startup, but unknown config n
     ),
   ).toEqual([
     'ignoring unknown broker setting my.plugin: check the spelling',
-    'ignoring broker setting ssl.provider: TLS is provided by Node.js, not by Java.',
-    'ignoring broker setting listener.name.internal.ssl.provider: TLS is provided by Node.js, not by Java.',
+    'ignoring broker setting ssl.provider: TLS is provided by Node.js, not by Java. The other ssl.* settings still decide which certificates and ciphers are valid.',
+    'ignoring broker setting listener.name.internal.ssl.provider: TLS is provided by Node.js, not by Java. The other ssl.* settings still decide which certificates and ciphers are valid.',
   ]);
   expect(() => checkBrokerProperties(new Map([['num.partitions', '0']]), [])).toThrow('num.partitions=0: must be at least 1');
   expect(() => checkBrokerProperties(new Map([['listener.name.internal.ssl.client.auth', 'yes']]), [])).toThrow(

@@ -1,7 +1,16 @@
-import { alwaysDefault, type ConfigScope, type ConfigType, defineConfig, onlyDefault } from './definition.ts';
+import {
+  alwaysDefault,
+  type ConfigScope,
+  type ConfigType,
+  defineConfig,
+  matchingPattern,
+  onlyDefault,
+  perListener,
+  perMechanism,
+} from './definition.ts';
 
 const refused = <Name extends string, Scope extends ConfigScope>(name: Name, type: ConfigType, scope: Scope, value: string, why: string) =>
-  defineConfig(name, type, value, why, { rule: onlyDefault(value, why), scope });
+  defineConfig(name, type, value, why, { rule: onlyDefault(value, `${why} Remove the setting if you accept that`), scope });
 
 const replaced = <Name extends string, Type extends ConfigType>(name: Name, type: Type, value: string | boolean, why: string) =>
   defineConfig(name, type, value, why, { substitution: alwaysDefault(why), effect: 'inert' });
@@ -40,7 +49,13 @@ export const fixedConfigs = [
     'Java principal builders are not supported. With other principals, ACLs would apply to the wrong users.',
   ),
   replaced('config.providers', 'list', '', 'Config providers are not supported. A setting with a placeholder is refused.'),
-  refused('security.providers', 'string', 'broker', '', 'Java security providers are not supported.'),
+  refused(
+    'security.providers',
+    'string',
+    'broker',
+    '',
+    'Java security providers are not supported. Logins and TLS would use other algorithms.',
+  ),
   refused(
     'ssl.engine.factory.class',
     'class',
@@ -48,12 +63,34 @@ export const fixedConfigs = [
     '',
     'Java TLS engines are not supported. Certificates would be checked by different rules.',
   ),
-  refused(
+  defineConfig(
     'sasl.oauthbearer.jwt.validator.class',
     'class',
-    'mechanism',
     'org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator',
-    'Java token validators are not supported. Tokens would be checked by different rules.',
+    'Java token validators are not supported. Tokens would be checked by different rules. The validators of Apache Kafka are accepted.',
+    {
+      rule: matchingPattern(
+        /^org\.apache\.kafka\.common\.security\.oauthbearer\.(Default|Broker|Client)JwtValidator$/,
+        'a validator of Apache Kafka, because Java plugins cannot check tokens here. Remove it, and use the sasl.oauthbearer.* settings',
+      ),
+      effect: 'inert',
+      ...perMechanism,
+    },
+  ),
+  defineConfig(
+    'ssl.trustmanager.algorithm',
+    'string',
+    'PKIX',
+    "Java trust managers are not supported. Certificates would be checked by different rules. Java's own algorithms are accepted.",
+    {
+      rule: matchingPattern(
+        /^((Sun|Ibm)?(PKIX|X\.?509))?$/i,
+        'PKIX or SunX509, because Java plugins cannot check certificates here. Remove it, and list the trusted certificates in ssl.truststore.location',
+      ),
+      effect: 'inert',
+      dynamic: true,
+      ...perListener,
+    },
   ),
   replaced(
     'group.share.persister.class.name',

@@ -1,6 +1,6 @@
 import { type ConfigDefinition, type ConfigType, defineConfig, indexByName } from './definition.ts';
 
-/** Broker configs of Apache Kafka that this broker ignores, by reason. */
+/** Broker configs of Apache Kafka that this broker ignores, by reason. None of them concerns access: see {@link securityNames}. */
 const namesByReason: readonly (readonly [reason: string, names: string])[] = [
   [
     'A broker has one event loop instead of threads, and no queues between them.',
@@ -51,43 +51,14 @@ const namesByReason: readonly (readonly [reason: string, names: string])[] = [
     metadata.log.segment.bytes metadata.log.segment.ms metadata.max.retention.bytes metadata.max.retention.ms`,
   ],
   [
-    'Kerberos is not supported.',
-    `sasl.kerberos.kinit.cmd sasl.kerberos.min.time.before.relogin sasl.kerberos.principal.to.local.rules sasl.kerberos.service.name
-    sasl.kerberos.ticket.renew.jitter sasl.kerberos.ticket.renew.window.factor`,
-  ],
-  [
-    'Brokers log in to each other with a password or with OAuth client credentials, and without Java classes.',
-    `sasl.client.callback.handler.class sasl.login.callback.handler.class sasl.login.class sasl.login.connect.timeout.ms
-    sasl.login.read.timeout.ms sasl.login.refresh.buffer.seconds sasl.login.refresh.min.period.seconds sasl.login.refresh.window.factor
-    sasl.login.refresh.window.jitter sasl.login.retry.backoff.max.ms sasl.login.retry.backoff.ms
-    sasl.oauthbearer.assertion.algorithm sasl.oauthbearer.assertion.claim.aud
-    sasl.oauthbearer.assertion.claim.exp.seconds sasl.oauthbearer.assertion.claim.iss sasl.oauthbearer.assertion.claim.jti.include
-    sasl.oauthbearer.assertion.claim.nbf.seconds sasl.oauthbearer.assertion.claim.sub sasl.oauthbearer.assertion.file
-    sasl.oauthbearer.assertion.private.key.file sasl.oauthbearer.assertion.private.key.passphrase
-    sasl.oauthbearer.assertion.template.file sasl.oauthbearer.jwt.retriever.class`,
-  ],
-  ['OAuth scopes do not grant access, as in Apache Kafka.', 'sasl.oauthbearer.scope.claim.name'],
-  [
-    'TLS is provided by Node.js, not by Java.',
-    'ssl.keymanager.algorithm ssl.provider ssl.secure.random.implementation ssl.trustmanager.algorithm',
-  ],
-  ['A new certificate may always have different names.', 'ssl.allow.dn.changes ssl.allow.san.changes'],
-  [
-    'Delegation tokens are not supported. Requests for them fail.',
-    `delegation.token.expiry.check.interval.ms delegation.token.expiry.time.ms delegation.token.max.lifetime.ms
-    delegation.token.secret.key`,
-  ],
-  [
     'Requests between brokers have built-in sizes, timeouts and retries.',
     `add.partitions.to.txn.retry.backoff.max.ms add.partitions.to.txn.retry.backoff.ms controller.quorum.fetch.max.bytes
     controller.quorum.fetch.snapshot.max.bytes controller.quorum.retry.backoff.ms controller.socket.timeout.ms
     group.share.initialize.retry.interval.ms replica.fetch.min.bytes replica.socket.receive.buffer.bytes
-    replication.quota.window.num replication.quota.window.size.seconds sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms
-    sasl.oauthbearer.jwks.endpoint.retry.backoff.ms share.coordinator.write.timeout.ms socket.connection.setup.timeout.max.ms
-    socket.connection.setup.timeout.ms`,
+    replication.quota.window.num replication.quota.window.size.seconds share.coordinator.write.timeout.ms
+    socket.connection.setup.timeout.max.ms socket.connection.setup.timeout.ms`,
   ],
   ['The accept backlog is 4096, or the maximum of the operating system.', 'socket.listen.backlog.size'],
-  ['Clients wait until the broker has loaded the ACLs.', 'early.start.listeners'],
   [
     'Streams groups support only the assignor named sticky, which ignores client tags and assigns no warm-up tasks.',
     'group.streams.assignors group.streams.num.warmup.replicas group.streams.rack.aware.assignment.tags',
@@ -95,7 +66,6 @@ const namesByReason: readonly (readonly [reason: string, names: string])[] = [
   ['Topology descriptions of streams groups need a Java plugin, and are not stored.', 'group.streams.topology.description.plugin.class'],
   ['Share groups support only the assignor named simple.', 'group.share.assignors'],
   ['Regular expressions are re-evaluated whenever a topic is created or deleted.', 'group.consumer.regex.refresh.interval.ms'],
-  ['Brokers always verify that a partition belongs to the transaction.', 'transaction.partition.verification.enable'],
   [
     'Only for the development of Apache Kafka.',
     `controller.performance.always.log.threshold.ms controller.performance.sample.period.ms group.share.dlq.manager.class.name
@@ -103,12 +73,83 @@ const namesByReason: readonly (readonly [reason: string, names: string])[] = [
   ],
 ];
 
+interface IgnoredSecurityConfigs {
+  readonly reason: string;
+  /** Why ignoring any value lets nobody in whom Apache Kafka would keep out. */
+  readonly whySafe: string;
+  readonly names: string;
+}
+
+/**
+ * Ignored configs that concern access. If some value of a config restricts access, the config does not belong here. Enforce it, or refuse
+ * that value in fixed-configs.ts.
+ */
+const securityNames: readonly IgnoredSecurityConfigs[] = [
+  {
+    reason: 'Kerberos is not supported.',
+    whySafe: 'No client can log in with GSSAPI.',
+    names: `sasl.kerberos.kinit.cmd sasl.kerberos.min.time.before.relogin sasl.kerberos.principal.to.local.rules sasl.kerberos.service.name
+    sasl.kerberos.ticket.renew.jitter sasl.kerberos.ticket.renew.window.factor`,
+  },
+  {
+    reason: 'Brokers log in to each other with a password or with OAuth client credentials, and without Java classes.',
+    whySafe: 'These settings do not verify clients.',
+    names: `sasl.client.callback.handler.class sasl.login.callback.handler.class sasl.login.class sasl.login.connect.timeout.ms
+    sasl.login.read.timeout.ms sasl.login.refresh.buffer.seconds sasl.login.refresh.min.period.seconds sasl.login.refresh.window.factor
+    sasl.login.refresh.window.jitter sasl.login.retry.backoff.max.ms sasl.login.retry.backoff.ms
+    sasl.oauthbearer.assertion.algorithm sasl.oauthbearer.assertion.claim.aud
+    sasl.oauthbearer.assertion.claim.exp.seconds sasl.oauthbearer.assertion.claim.iss sasl.oauthbearer.assertion.claim.jti.include
+    sasl.oauthbearer.assertion.claim.nbf.seconds sasl.oauthbearer.assertion.claim.sub sasl.oauthbearer.assertion.file
+    sasl.oauthbearer.assertion.private.key.file sasl.oauthbearer.assertion.private.key.passphrase
+    sasl.oauthbearer.assertion.template.file sasl.oauthbearer.jwt.retriever.class`,
+  },
+  { reason: 'OAuth scopes do not grant access, as in Apache Kafka.', whySafe: 'Only ACLs do.', names: 'sasl.oauthbearer.scope.claim.name' },
+  {
+    reason: 'TLS is provided by Node.js, not by Java.',
+    whySafe: 'The other ssl.* settings still decide which certificates and ciphers are valid.',
+    names: 'ssl.keymanager.algorithm ssl.provider ssl.secure.random.implementation',
+  },
+  {
+    reason: 'A new certificate may always have different names.',
+    whySafe: 'Only the owner of the files can replace it, not a client.',
+    names: 'ssl.allow.dn.changes ssl.allow.san.changes',
+  },
+  {
+    reason: 'Delegation tokens are not supported. Requests for them fail.',
+    whySafe: 'No client can log in with one.',
+    names: `delegation.token.expiry.check.interval.ms delegation.token.expiry.time.ms delegation.token.max.lifetime.ms
+    delegation.token.secret.key`,
+  },
+  {
+    reason: 'Clients wait until the broker has loaded the ACLs.',
+    whySafe: 'No request skips the authorizer.',
+    names: 'early.start.listeners',
+  },
+  {
+    reason: 'Brokers always verify that a partition belongs to the transaction.',
+    whySafe: 'This is the stricter choice.',
+    names: 'transaction.partition.verification.enable',
+  },
+  {
+    reason: 'Requests for signing keys have a built-in backoff.',
+    whySafe: 'A token is valid only with a key that the provider has sent.',
+    names: 'sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms sasl.oauthbearer.jwks.endpoint.retry.backoff.ms',
+  },
+];
+
+const splitNames = (names: string) => names.split(/\s+/);
+
+/** The ignored configs that concern access, and are safe to ignore. */
+export const ignoredSecurityConfigs: ReadonlySet<string> = new Set(securityNames.flatMap(({ names }) => splitNames(names)));
+
 /**
  * Broker configs of Apache Kafka that this broker ignores, with the reasons. The broker logs a warning for each, so that an existing
  * server.properties can be used unchanged.
  */
 export const ignoredConfigs: ReadonlyMap<string, string> = new Map(
-  namesByReason.flatMap(([reason, names]) => names.split(/\s+/).map((name) => [name, reason])),
+  [...namesByReason, ...securityNames.map(({ reason, whySafe, names }) => [`${reason} ${whySafe}`, names] as const)].flatMap(
+    ([reason, names]) => splitNames(names).map((name) => [name, reason]),
+  ),
 );
 
 /** The ignored configs that Apache Kafka can change while it runs, by type. None of them is a secret. */
@@ -131,18 +172,14 @@ const dynamicNamesByType: readonly (readonly [type: ConfigType, names: string])[
     `sasl.kerberos.ticket.renew.jitter sasl.kerberos.ticket.renew.window.factor sasl.login.refresh.window.factor
     sasl.login.refresh.window.jitter`,
   ],
-  [
-    'string',
-    `sasl.kerberos.kinit.cmd sasl.kerberos.service.name sasl.mechanism.inter.broker.protocol ssl.keymanager.algorithm ssl.provider
-    ssl.secure.random.implementation ssl.trustmanager.algorithm`,
-  ],
+  ['string', `sasl.kerberos.kinit.cmd sasl.kerberos.service.name ssl.keymanager.algorithm ssl.provider ssl.secure.random.implementation`],
   ['list', 'cordoned.log.dirs metric.reporters sasl.kerberos.principal.to.local.rules'],
 ];
 
 /** Ignored broker configs that AlterConfigs accepts. DescribeConfigs lists them only while they are set. */
 export const ignoredDynamicConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName(
   dynamicNamesByType.flatMap(([type, names]) =>
-    names.split(/\s+/).map((name) => defineConfig(name, type, null, ignoredConfigs.get(name)!, { effect: 'inert', dynamic: true })),
+    splitNames(names).map((name) => defineConfig(name, type, null, ignoredConfigs.get(name)!, { effect: 'inert', dynamic: true })),
   ),
 );
 
