@@ -6,8 +6,9 @@ export const bitnamiDirectories = ['/opt/bitnami/kafka/config', '/bitnami/kafka/
 
 /** Fills in `ssl.*` from the variables and paths of other images, if a listener uses TLS. */
 export function fillCertificates(setUp: SetUp): void {
-  const listeners = [...setUp.protocols()].filter(([, protocol]) => protocol.endsWith('SSL')).map(([name]) => name);
-  if (listeners.length === 0) return;
+  const usesTls = [...setUp.protocols().values()].some((protocol) => protocol.endsWith('SSL'));
+  fillClientAuth(setUp, usesTls);
+  if (!usesTls) return;
   for (const store of ['keystore', 'truststore'] as const) {
     const variable = `KAFKA_SSL_${store.toUpperCase()}_FILENAME`;
     const file = setUp.variable(variable);
@@ -20,10 +21,30 @@ export function fillCertificates(setUp: SetUp): void {
     setUp.fill(`ssl.${secret}.password`, setUp.readRequired(`${secretsDirectory}/${file}`, variable)?.replace(/[\r\n]+$/, ''), variable);
   }
   fillBitnamiCertificates(setUp);
-  setUp.fill('ssl.client.auth', setUp.variable('KAFKA_TLS_CLIENT_AUTH'), 'KAFKA_TLS_CLIENT_AUTH');
-  for (const name of listeners) {
-    const variable = `KAFKA_TLS_${name}_CLIENT_AUTH`;
-    setUp.fill(`listener.name.${name.toLowerCase()}.ssl.client.auth`, setUp.variable(variable), variable);
+  refuseRevocationChecks(setUp);
+}
+
+/** Fills in Bitnami's variables. Passes `required` on even without TLS, so that the broker warns that it has no effect. */
+function fillClientAuth(setUp: SetUp, usesTls: boolean): void {
+  const pattern = /^KAFKA_TLS_(?:(.+)_)?CLIENT_AUTH$/;
+  for (const variable of setUp.variablesLike(pattern)) {
+    const listener = pattern.exec(variable)![1];
+    const prefix = listener === undefined ? '' : `listener.name.${listener.toLowerCase()}.`;
+    const value = setUp.variable(variable);
+    if (usesTls || value === 'required') setUp.fill(`${prefix}ssl.client.auth`, value, variable);
+  }
+}
+
+/** Refuses Java's check of CRLs and OCSP if clients have certificates. Without the check, a revoked certificate could log in. */
+function refuseRevocationChecks(setUp: SetUp): void {
+  const names = [...setUp.own.keys(), ...setUp.filled.keys()];
+  if (!names.some((name) => name.endsWith('ssl.client.auth') && setUp.get(name) !== 'none')) return;
+  for (const variable of setUp.variablesLike(/^(KAFKA_\w*OPTS|EXTRA_ARGS|JAVA_TOOL_OPTIONS|JDK_JAVA_OPTIONS)$/)) {
+    const [option] = /-Dcom\.sun\.net\.ssl\.checkRevocation=["']?true/i.exec(setUp.variable(variable)!) ?? [];
+    if (option !== undefined)
+      setUp.refuse(
+        `${variable}: ${option}: brokers do not check whether a certificate is revoked. Remove it, and deny revoked users with ACLs.`,
+      );
   }
 }
 
@@ -44,7 +65,7 @@ function fillBitnamiCertificates(setUp: SetUp): void {
   for (const secret of ['keystore', 'truststore', 'key'] as const)
     setUp.fill(`ssl.${secret}.password`, password, 'KAFKA_CERTIFICATE_PASSWORD');
   // Unlike Kafka, Bitnami's image requires certificates of clients by default.
-  setUp.fill('ssl.client.auth', setUp.variable('KAFKA_TLS_CLIENT_AUTH') ?? 'required', 'KAFKA_TLS_CLIENT_AUTH');
+  setUp.fill('ssl.client.auth', 'required', 'KAFKA_TLS_CLIENT_AUTH');
 }
 
 /** The path of a file that the user has mounted into one of Bitnami's directories for settings. */

@@ -51,6 +51,11 @@ export class SetUp {
     return this.#environment[name]?.trim() || undefined;
   }
 
+  /** The names of the variables that match a pattern and have a value. */
+  variablesLike(pattern: RegExp): string[] {
+    return Object.keys(this.#environment).filter((name) => pattern.test(name) && this.variable(name) !== undefined);
+  }
+
   /** The value of a variable, or the content of the file in the variable NAME_FILE. */
   secret(name: string): string | undefined {
     const path = this.variable(`${name}_FILE`);

@@ -74,6 +74,7 @@ export function readContainerSettings(start: BrokerStart, disk: Disk): Container
   const knowsQuorum = joins || start.hasPeers || setUp.get('controller.quorum.voters') || setUp.get('controller.quorum.bootstrap.servers');
   const zooKeeper = knowsQuorum ? undefined : checkZooKeeperBroker(setUp, hostName, isContainer);
   refuseInvalidValues(setUp);
+  warnAboutJavaProperties(setUp);
 
   const filled = [...setUp.filled];
   const variables = {
@@ -109,6 +110,13 @@ function readOwnSettings(environment: Environment, disk: Disk, readsFile: boolea
     );
   for (const [name, value] of all) if (name.endsWith('store.location')) all.set(name, beforeBitnamiCopy({ disk }, value));
   return { settings: all, variables: new Map([...Array.from(inFile.keys(), (name) => [name, file!] as const), ...variables]), notes };
+}
+
+/** Names the system properties beside a JAAS file. Without that file, a note says that the whole variable is ignored. */
+function warnAboutJavaProperties(setUp: SetUp): void {
+  const options = setUp.variable('KAFKA_OPTS') ?? '';
+  const others = jaasFilePattern.test(options) ? options.replace(jaasFilePattern, '').match(/(?<=^|\s)-D[^\s=]+/g) : null;
+  if (others !== null) setUp.notes.push(`KAFKA_OPTS: ignoring ${others.join(', ')}. Brokers have no JVM.`);
 }
 
 /** The broker would also reject these values, but only one at each start. */

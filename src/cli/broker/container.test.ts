@@ -119,6 +119,11 @@ test.each<[string, Record<string, string>, string, TestContainer?]>([
     },
     'unsigned tokens',
   ],
+  [
+    'a check for revoked certificates',
+    { KAFKA_LISTENERS: 'SSL://:9092', KAFKA_SSL_CLIENT_AUTH: 'required', KAFKA_OPTS: '-Xss1m -Dcom.sun.net.ssl.checkRevocation=true' },
+    'KAFKA_OPTS: -Dcom.sun.net.ssl.checkRevocation=true: brokers do not check',
+  ],
   ['an unknown authorizer', { ...open, KAFKA_AUTHORIZER_CLASS_NAME: 'org.example.Opa' }, 'KAFKA_AUTHORIZER_CLASS_NAME: '],
   ['a command in a variable', { ...open, BROKER_ID_COMMAND: 'hostname' }, 'KAFKA_NODE_ID: ...'],
   ['several voters without an id', { ...open, KAFKA_CONTROLLER_QUORUM_VOTERS: '1@a:1,2@b:1' }, 'this one has no id'],
@@ -165,4 +170,20 @@ test.each<[string, Record<string, string>]>([
 
   expect(peers).toEqual([]);
   expect(notes).toContainEqual(expect.stringContaining(`forms a cluster of its own, although ${hint}.`));
+});
+
+test('system properties and login modules beside the users of a JAAS file are named in warnings', async () => {
+  const environment = { ...sasl, KAFKA_OPTS: `${jaas.KAFKA_OPTS} -Djdk.tls.server.protocols=TLSv1.3` };
+  const files = { '/jaas.conf': `KafkaServer { ${plain} user_a="b"; org.example.Ldap required; };` };
+
+  const notes = (await read(environment, { files })).notes.join();
+
+  expect(notes).toContain('KAFKA_OPTS: ignoring -Djdk.tls.server.protocols.');
+  expect(notes).toContain('/jaas.conf: ignoring org.example.Ldap');
+});
+
+test("Bitnami's variable for client certificates reaches the broker's checks, even with a misspelled listener", async () => {
+  const { properties } = await read({ ...open, KAFKA_TLS_CLIENTZ_CLIENT_AUTH: 'required' });
+
+  expect(properties.get('listener.name.clientz.ssl.client.auth')).toBe('required');
 });

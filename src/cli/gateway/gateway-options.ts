@@ -1,5 +1,6 @@
 import { type HttpAccess, readHttpAccess } from '#http';
 import { type GatewayConnection, passwordMechanisms } from '#http/gateway/index.ts';
+import { readConfig } from '#metadata';
 import { type Address, type Disk, formatAddress, isLoopback, loopbackHosts } from '#platform';
 import { parsePort } from '../addresses.ts';
 import { parseListenHost } from '../broker/listeners.ts';
@@ -88,5 +89,13 @@ async function readServerSettings(flags: readonly string[], host: HostEnvironmen
       `${other}=${settings.get(other)}`,
       'a gateway supports only the settings cluster.name, http.*, schema.registry.* and ssl.*',
     );
-  return new Map([...settings].filter(([name]) => isServerSetting(name)));
+  const own = new Map([...settings].filter(([name]) => isServerSetting(name)));
+  if (readConfig('broker', own, 'ssl.client.auth') === 'required')
+    throw new UsageError(
+      '--config',
+      'ssl.client.auth=required',
+      'a gateway does not check client certificates',
+      'Remove it, and require the certificates in a reverse proxy',
+    );
+  return own;
 }
