@@ -1,4 +1,4 @@
-import { brokerConfigDefinition, type EndpointImage, encodeRecord, metadataVersionOf } from '#metadata';
+import { brokerConfigDefinition, type EndpointImage, encodeRecord, hasAuthorizer, metadataVersionOf } from '#metadata';
 import { parseProperties } from '#notation';
 import type { Address } from '#platform';
 import type { SecurityFiles } from '#security';
@@ -6,7 +6,7 @@ import { cancelGoals } from './cancel-goals.ts';
 import { clientEndpoints, replicationSettings, withoutBrokers } from './kafka-properties.ts';
 import { deleteOutdatedOffsetsRetention } from './offsets-retention.ts';
 import { readListenHosts, readOwnSecuritySettings, settingsFromKafka } from './saved-settings.ts';
-import { securityAfterAdopt } from './security-settings.ts';
+import { findStoredSecuritySettings, securityAfterAdopt } from './security-settings.ts';
 import type { StoppedBroker, StoppedCluster } from './stopped-cluster.ts';
 import { refuseTieredTopics } from './tiered-topics.ts';
 
@@ -33,8 +33,10 @@ export async function adoptFromKafka(cluster: StoppedCluster): Promise<AdoptedBr
   await quorum.change((id) => addresses.get(id)!, records);
   for (const { security } of brokers) await security?.moveFor('kafka-lite-cluster');
   const adopted = brokers.map((broker) => adoptedBroker(broker, cluster));
-  if (image.acls.size > 0 && adopted.some(({ isSecure, settings }) => !isSecure && !settings.has('authorizer.class.name')))
+  if (image.acls.size > 0 && adopted.some(({ isSecure, settings }) => !isSecure && !hasAuthorizer(settings)))
     note('The cluster has ACLs. To enforce them, add authorizer.class.name and super.users to the commands below.');
+  for (const name of findStoredSecuritySettings(image.configs))
+    note(`Apache Kafka has stored ${name} as a dynamic config, which has no effect here. Add the setting to the commands below.`);
   return adopted;
 }
 

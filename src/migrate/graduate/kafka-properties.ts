@@ -1,4 +1,4 @@
-import type { BrokerImage, ConfigTexts, EndpointImage } from '#metadata';
+import { type BrokerImage, type ConfigTexts, type EndpointImage, hasAuthorizer } from '#metadata';
 import { type Address, formatAddress, isLoopback, loopbackHosts, wildcardAddresses } from '#platform';
 import { brokerDistinguishedName, type SecurityFiles } from '#security';
 
@@ -67,7 +67,7 @@ export function kafkaProperties({
   ];
   // The added listeners use the addresses of the first one.
   const hostsOfListener = (name: string) => hostsOf(endpoints.some((endpoint) => endpoint.name === name) ? name : endpoints[0]!.name);
-  const hasAuthorizer = security !== undefined || hasAcls || settings.has('authorizer.class.name');
+  const needsAuthorizer = security !== undefined || hasAcls || hasAuthorizer(settings);
   return new Map([
     ...Object.entries(replicationSettings(all.length)),
     ...settings,
@@ -82,7 +82,7 @@ export function kafkaProperties({
     ['advertised.listeners', listeners.map((listener) => `${listener.name}://${formatAddress(listener)}`).join()],
     ...(security === undefined ? [] : securitySettings(security, endpoints)),
     ...ownSecurity,
-    ...(hasAuthorizer ? accessSettings(settings, security) : []),
+    ...(needsAuthorizer ? accessSettings(settings, security) : []),
   ]);
 }
 

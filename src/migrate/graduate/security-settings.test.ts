@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { EndpointImage } from '#metadata';
 import { kafkaProperties } from './kafka-properties.ts';
-import { findTokenOnlySettings, securityAfterAdopt, securityForKafka } from './security-settings.ts';
+import { findStoredSecuritySettings, findTokenOnlySettings, securityAfterAdopt, securityForKafka } from './security-settings.ts';
 
 const endpoints: EndpointImage[] = [
   { name: 'CLIENTS', host: 'kafka', port: 9092, securityProtocol: 3 },
@@ -59,4 +59,11 @@ test.each([
   const options = { broker, all: [broker], settings: new Map(), security: undefined, ownSecurity: new Map(), hasAcls: false };
 
   expect(kafkaProperties({ ...options, hostsOf: () => hosts }).get('listeners')).toBe(`CLIENTS://${host}:9092,CONTROLLER://${host}:9094`);
+});
+
+test('adopt finds the dynamic security configs of Apache Kafka that have no effect here', () => {
+  const names = ['listener.name.clients.ssl.client.auth', 'listener.name.clients.max.connections', 'log.retention.ms'];
+  const configs = { names: () => ['', '1'], of: () => new Map(names.map((name) => [name, 'x'])) };
+
+  expect(findStoredSecuritySettings(configs)).toEqual(['listener.name.clients.ssl.client.auth']);
 });

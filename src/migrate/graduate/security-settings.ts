@@ -3,7 +3,7 @@
  * silently loses its authentication.
  */
 import { basename } from 'node:path';
-import { type EndpointImage, readConfig } from '#metadata';
+import { brokerConfigDefinition, type EndpointImage, type MetadataImage, readConfig } from '#metadata';
 import { ownFiles } from '#storage/format/own-files.ts';
 import { isSecured, protocols, scramMechanisms } from './kafka-properties.ts';
 
@@ -81,6 +81,12 @@ export function securityAfterAdopt(own: Settings, first: EndpointImage, newName:
     else removed.push(name);
   }
   return { settings, removed };
+}
+
+/** Returns the security settings that Apache Kafka has changed at runtime, but that brokers here read only when they start. */
+export function findStoredSecuritySettings(configs: MetadataImage['configs']): string[] {
+  const stored = configs.names('broker').flatMap((broker) => [...configs.of('broker', broker).keys()]);
+  return [...new Set(stored)].filter((name) => isSecuritySetting(name) && brokerConfigDefinition(name)?.dynamic === false);
 }
 
 /** Apache Kafka checks stored passwords only with SCRAM, so SCRAM replaces PLAIN. Returns nothing if the users have only tokens. */
