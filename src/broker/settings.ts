@@ -35,7 +35,6 @@ export function readStartupSettings(configs: EffectiveConfigs, memoryBytes: numb
       maxFrameBytes: read('socket.request.max.bytes'),
       maxAffordableBytes: memory.largestRequest.maxBytes,
       adviseMemory,
-      maxLoginFrameBytes: read('sasl.server.max.receive.size'),
       maxIdleMs: read('connections.max.idle.ms') < 0 ? Number.POSITIVE_INFINITY : read('connections.max.idle.ms'),
       ...readConnectionLimits(configs, emptyImage),
     },

@@ -1,4 +1,4 @@
-import { brokerConfigs, checkConfig, listenerConfigDefinition } from '#metadata';
+import { brokerConfigDefinition, checkConfig } from '#metadata';
 import { parsePropertyValue, splitList } from '#notation';
 import type { Disk, Environment, UserError } from '#platform';
 import { KafkaError } from '#protocol';
@@ -74,6 +74,7 @@ export function readContainerSettings(start: BrokerStart, disk: Disk): Container
   const knowsQuorum = joins || start.hasPeers || setUp.get('controller.quorum.voters') || setUp.get('controller.quorum.bootstrap.servers');
   const zooKeeper = knowsQuorum ? undefined : checkZooKeeperBroker(setUp, hostName, isContainer);
   refuseInvalidValues(setUp);
+  warnAboutJavaProperties(setUp);
 
   const filled = [...setUp.filled];
   const variables = {
@@ -111,10 +112,17 @@ function readOwnSettings(environment: Environment, disk: Disk, readsFile: boolea
   return { settings: all, variables: new Map([...Array.from(inFile.keys(), (name) => [name, file!] as const), ...variables]), notes };
 }
 
+/** Names the system properties beside a JAAS file. Without that file, a note says that the whole variable is ignored. */
+function warnAboutJavaProperties(setUp: SetUp): void {
+  const options = setUp.variable('KAFKA_OPTS') ?? '';
+  const others = jaasFilePattern.test(options) ? options.replace(jaasFilePattern, '').match(/(?<=^|\s)-D[^\s=]+/g) : null;
+  if (others !== null) setUp.notes.push(`KAFKA_OPTS: ignoring ${others.join(', ')}. Brokers have no JVM.`);
+}
+
 /** The broker would also reject these values, but only one at each start. */
 function refuseInvalidValues(setUp: SetUp): void {
   for (const [name, value] of setUp.own) {
-    if (name === 'node.id' || (brokerConfigs.get(name) ?? listenerConfigDefinition(name)) === undefined) continue;
+    if (name === 'node.id' || brokerConfigDefinition(name) === undefined) continue;
     try {
       checkConfig('broker', name, value);
     } catch (error) {

@@ -41,6 +41,7 @@ export { ClientLogins, type LoginSource } from './sasl/client-logins.ts';
 export { type JaasConfig, parseJaasConfig, parseJaasFile } from './sasl/jaas-config.ts';
 export { LoginLimiter } from './sasl/login-limiter.ts';
 export { LoginPolicy } from './sasl/login-policy.ts';
+export { classifyCallbackHandler, isPluginModule } from './sasl/login-plugins.ts';
 export { LoginSlots } from './sasl/login-slots.ts';
 export { readSaslSettings } from './sasl/sasl-settings.ts';
 export { createScramCredential, createScramUpsertion, hasOtherPassword } from './scram.ts';

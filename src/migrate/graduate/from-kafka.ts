@@ -1,4 +1,4 @@
-import { brokerConfigs, type EndpointImage, encodeRecord, listenerConfigDefinition, metadataVersionOf } from '#metadata';
+import { brokerConfigDefinition, type EndpointImage, encodeRecord, hasAuthorizer, metadataVersionOf } from '#metadata';
 import { parseProperties } from '#notation';
 import type { Address } from '#platform';
 import type { SecurityFiles } from '#security';
@@ -6,7 +6,7 @@ import { cancelGoals } from './cancel-goals.ts';
 import { clientEndpoints, replicationSettings, withoutBrokers } from './kafka-properties.ts';
 import { deleteOutdatedOffsetsRetention } from './offsets-retention.ts';
 import { readListenHosts, readOwnSecuritySettings, settingsFromKafka } from './saved-settings.ts';
-import { securityAfterAdopt } from './security-settings.ts';
+import { findStoredSecuritySettings, securityAfterAdopt } from './security-settings.ts';
 import type { StoppedBroker, StoppedCluster } from './stopped-cluster.ts';
 import { refuseTieredTopics } from './tiered-topics.ts';
 
@@ -33,8 +33,10 @@ export async function adoptFromKafka(cluster: StoppedCluster): Promise<AdoptedBr
   await quorum.change((id) => addresses.get(id)!, records);
   for (const { security } of brokers) await security?.moveFor('kafka-lite-cluster');
   const adopted = brokers.map((broker) => adoptedBroker(broker, cluster));
-  if (image.acls.size > 0 && adopted.some(({ isSecure, settings }) => !isSecure && !settings.has('authorizer.class.name')))
+  if (image.acls.size > 0 && adopted.some(({ isSecure, settings }) => !isSecure && !hasAuthorizer(settings)))
     note('The cluster has ACLs. To enforce them, add authorizer.class.name and super.users to the commands below.');
+  for (const name of findStoredSecuritySettings(image.configs))
+    note(`Apache Kafka has stored ${name} as a dynamic config, which has no effect here. Add the setting to the commands below.`);
   return adopted;
 }
 
@@ -68,7 +70,7 @@ function adoptedSecurity(
   const { settings, removed } = securityAfterAdopt(readOwnSecuritySettings(disk, broker), listener, newName);
   for (const name of removed) note(`Removed the setting ${name} from broker ${broker.id}, because it has no such listener.`);
   for (const name of [...settings.keys()]) {
-    const type = (brokerConfigs.get(name) ?? listenerConfigDefinition(name))?.type;
+    const type = brokerConfigDefinition(name)?.type;
     if (type !== undefined && type !== 'password') continue;
     settings.delete(name);
     const advice = type === undefined ? 'This program does not have it' : 'It is secret: add it with --properties=FILE';
