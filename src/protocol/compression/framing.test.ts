@@ -1,6 +1,6 @@
 import { lz4Compress, lz4Decompress, snappyCompress, snappyDecompress } from '@platformatic/wasm-utils';
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { decompress } from '../testing.ts';
 import { wasmMemoryBytes } from '../wasm.ts';
 import { compress } from './compressor.ts';
@@ -186,11 +186,41 @@ test('decompress rejects an LZ4 block that is larger than the maximum block size
   expect(() => decompressLz4(lz4Frame(0x60, 4, [uint32le(run.length), run]), 1_000_000)).toThrow(/larger than the maximum block size/);
 });
 
-test.each([0, 100])('an LZ4 match at distance 0 after %i others yields zeros, as in Kafka, and not an earlier batch', (count) => {
-  const block = Buffer.from(`10610100${'000100'.repeat(count)}0000001062`, 'hex');
-  decompressLz4(compressLz4(text), text.length);
+describe.each([
+  { place: 'a tiny block', count: 0, sizeId: 4 },
+  { place: 'a block that suits lz4_flex (RUSTSEC-2026-0041)', count: 100, sizeId: 4 },
+  { place: 'a frame of 4 MiB blocks', count: 100, sizeId: 7 },
+])('a crafted LZ4 match reveals no earlier data in $place', ({ count, sizeId }) => {
+  /** The size of the output before the crafted match. */
+  const position = 5 + 4 * count;
+  // The library copies short and long matches in different ways.
+  const lengths = [4, 18, 19, 64, 5000, 60_000];
 
-  expect(decompressLz4(lz4Frame(0x60, 4, [uint32le(block.length), block]), 1_000).toString()).toMatch(/^a+\0{4}b$/);
+  /** Fills all buffers with `text`. Then decompresses a run of "a", a crafted match, and a run of "b". */
+  function decompressAfterText(distance: number, length: number, literals: number): string {
+    const lengthBytes = (rest: number) => (rest < 0 ? [] : [...Array<number>(Math.floor(rest / 255)).fill(255), rest % 255]);
+    const block = Buffer.concat([
+      Buffer.from(`10610100${'000100'.repeat(count)}`, 'hex'),
+      Buffer.from([Math.min(length - 4, 15), distance & 0xff, distance >> 8, ...lengthBytes(length - 19)]),
+      Buffer.from([Math.min(literals, 15) << 4, ...lengthBytes(literals - 15)]),
+      Buffer.alloc(literals, 'b'),
+    ]);
+    const earlier = compressLz4(text);
+    decompressLz4(earlier, text.length);
+    const frames = Buffer.concat([earlier, lz4Frame(0x60, sizeId, [uint32le(block.length), block])]);
+    return decompressLz4(frames, 1_000_000).toString('latin1', text.length);
+  }
+
+  test.each(lengths)('a match of %i bytes at distance 0 yields zeros, as in Kafka', (length) => {
+    for (const literals of [1, 100])
+      expect(decompressAfterText(0, length, literals)).toBe('a'.repeat(position) + '\0'.repeat(length) + 'b'.repeat(literals));
+  });
+
+  test.each(lengths)('a match of %i bytes before the start of the output is rejected', (length) => {
+    expect(decompressAfterText(position, length, 100)).toMatch(/^a+b+$/);
+    for (const distance of [position + 1, position + 16, position + 5000, 65_535])
+      for (const literals of [1, 100]) expect(() => decompressAfterText(distance, length, literals)).toThrow(/before the start/);
+  });
 });
 
 test('a raw snappy block above 1 MiB is decompressed, and rejected if it is truncated', () => {

@@ -141,13 +141,14 @@ class Lz4FrameDecoder {
   #decompressBlock(from: number, to: number, maxBlockSize: number): number {
     const [bytes, start] = [this.#bytes, this.#written];
     const block = bytes.subarray(from, to);
-    // The library clears a buffer of the declared size, and Go clients declare 4 MiB. So their blocks are measured first.
-    const size = maxBlockSize === blockSize ? blockSize : Math.max(block.length, readSequences(block, start, maxBlockSize));
+    // Check each block first, because the library accepts some invalid distances (RUSTSEC-2026-0041).
+    const { size, hasZeroDistance } = readSequences(block, start, maxBlockSize);
     const output = this.#output.buffer(start + size, start);
-    // The library takes only frames. So the block gets its own, whose header bounds the output.
-    const suitsLibrary = start === 0 && block.length >= minLibraryBytes;
-    const written = suitsLibrary ? wasmDecompress('lz4', [frameHeaderFor(size), bytes.subarray(from - 4, to), endMark], output) : undefined;
-    return written ?? readSequences(block, start, size, output);
+    const suitsLibrary = start === 0 && block.length >= minLibraryBytes && !hasZeroDistance;
+    // The library takes only frames, and clears a buffer of their block size. So the block gets the smallest frame that fits.
+    const header = frameHeaderFor(Math.max(block.length, size));
+    const written = suitsLibrary ? wasmDecompress('lz4', [header, bytes.subarray(from - 4, to), endMark], output) : undefined;
+    return written ?? readSequences(block, start, size, output).size;
   }
 
   #uint32(description: string): number {
@@ -164,12 +165,18 @@ class Lz4FrameDecoder {
 }
 
 /**
- * Returns the decompressed size of a block. With `output`, it also decodes the block: one that is tiny or linked, or that the library has
- * not taken. A match at distance 0 yields zeros, as in the library and in Kafka.
+ * Checks a block, and measures its decompressed size. With `output`, it also decodes the block: one that is tiny or linked, or that the library has
+ * not taken. A match at distance 0 yields zeros, as in Kafka.
  * @param start size of the earlier output, to which matches may refer
  */
-function readSequences(block: Uint8Array, start: number, maxBytes: number, output?: Uint8Array): number {
+function readSequences(
+  block: Uint8Array,
+  start: number,
+  maxBytes: number,
+  output?: Uint8Array,
+): { size: number; hasZeroDistance: boolean } {
   const to = block.length;
+  let hasZeroDistance = false;
   for (let at = 0, written = start; at < to; ) {
     const token = block[at++]!;
     let literals = token >>> 4;
@@ -179,11 +186,12 @@ function readSequences(block: Uint8Array, start: number, maxBytes: number, outpu
     if (output !== undefined) for (let index = 0; index < literals; index++) output[written + index] = block[at + index]!;
     at += literals;
     written += literals;
-    if (at === to) return written - start; // the last sequence of a block has only literals
+    if (at === to) return { size: written - start, hasZeroDistance }; // the last sequence of a block has only literals
     if (to - at < 2) break;
     const distance = block[at++]! | (block[at++]! << 8);
     if (distance > written)
       throw new MalformedDataError('lz4', 'a match in an LZ4 block refers to data before the start of the frame or block');
+    if (distance === 0) hasZeroDistance = true;
     let end = written + (token & 15) + 4;
     for (let continues = (token & 15) === 15; continues && at < to; continues = block[at++] === 255) end += block[at]!;
     if (end > start + maxBytes) throw createBlockSizeError();
