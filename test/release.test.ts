@@ -1,8 +1,9 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
+import { readWasmCode } from '#platform/node/wasm-code.ts';
 import { checkAnnounced } from '../packaging/announce-release.ts';
-import { listAdvisories } from '../packaging/audit-bundle.ts';
+import { listAdvisories, listCrates } from '../packaging/audit-bundle.ts';
 import { releaseNotes } from '../packaging/check-release.ts';
 import { listLibraries, mergeLicenses } from '../packaging/licenses.ts';
 import { run } from './support/processes.ts';
@@ -68,6 +69,15 @@ test('the audit lists the advisories that are not accepted, and fails if the reg
 
   expect(listAdvisories(JSON.stringify({ vulnerabilities: { jose: { via } } }), { one: 'unused' })).toEqual(['jose <7 (high): Bad two']);
   expect(() => listAdvisories('{"statusCode":503}')).toThrow('gave no report');
+});
+
+test('the audit finds the Rust crates in the WebAssembly, and the list of dependencies names each with its version', () => {
+  const crates = listCrates(readWasmCode());
+  const page = readFileSync(join(root, 'docs/dependencies.md'), 'utf8');
+
+  expect(crates.map(({ name }) => name)).toEqual(expect.arrayContaining(['lz4_flex', 'snap']));
+  expect(crates.filter(({ name, version }) => !page.includes(`${name} ${version}`))).toEqual([]);
+  expect(() => listCrates(Buffer.from('\0asm'))).toThrow('names no Rust crate');
 });
 
 test('the GitHub workflows call only npm scripts that exist', () => {
