@@ -37,6 +37,7 @@ import { LocalCluster } from './requests/local-cluster.ts';
 import { rolesOf } from './roles.ts';
 import type { SchemaService } from './schemas/schema-service.ts';
 import { readCleanerSettings, readConnectionLimits } from './settings.ts';
+import { explainShadowedSettings } from './shadowed-settings.ts';
 import { createTelemetry, type Telemetry } from './telemetry.ts';
 import { NewTopics } from './topics/new-topics.ts';
 
@@ -406,6 +407,7 @@ export class Broker {
       channel('kafka-lite-cluster.broker-running').publish({ brokers: config.peers.length + 1 });
       if (rolesOf(config.properties).isController && configs.broker(this.#loader.image, 'controller.quorum.auto.join.enable'))
         void joinQuorum(this, { address: this.#parts.endpoints[0]!, clock, log, isStopping: () => this.#stopping !== undefined });
+      for (const warning of explainShadowedSettings(this.#loader.image, configs)) log.warn({}, warning);
       this.#catchUpGate.open();
       return rolesOf(config.properties).isBroker ? this.replicaManager.removeDeletedTopics() : undefined;
     });

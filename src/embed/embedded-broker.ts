@@ -73,6 +73,10 @@ export class EmbeddedBroker {
     this.address = { host: options.host, port: options.port.port };
   }
 
+  get properties(): ReadonlyMap<string, string> {
+    return this.#options.properties;
+  }
+
   get state(): BrokerState {
     if (this.#state !== 'running') return this.#state;
     if (this.#isPaused) return 'paused';

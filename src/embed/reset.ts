@@ -127,9 +127,14 @@ export async function untilCoordinatorsLoaded(cluster: DirectCluster, timeout: n
 async function removeDynamicConfigs(cluster: DirectCluster, brokers: readonly EmbeddedBroker[]): Promise<void> {
   const { configs } = cluster.image;
   const resources = ['', ...brokers.map(({ id }) => String(id))].flatMap((resourceName) => {
-    const names = [...configs.of('broker', resourceName).keys()];
-    if (names.length === 0) return [];
-    const entries = names.map((name) => ({ name, configOperation: configOperationCodes.delete, value: null }));
+    const stored = configs.of('broker', resourceName);
+    const wanted = new Map<string, string | null>([...stored.keys()].map((name) => [name, null]));
+    // This option applies only through the stored value.
+    if (resourceName === '') wanted.set('min.insync.replicas', brokers[0]!.properties.get('min.insync.replicas') ?? null);
+    const entries = [...wanted]
+      .filter(([name, value]) => value !== (stored.get(name) ?? null))
+      .map(([name, value]) => ({ name, configOperation: configOperationCodes[value === null ? 'delete' : 'set'], value }));
+    if (entries.length === 0) return [];
     return [{ resourceType: configResourceCodes.broker, resourceName, configs: entries }];
   });
   if (resources.length > 0) await cluster.send('controller', incrementalAlterConfigs, { resources, validateOnly: false });

@@ -16,6 +16,7 @@ export {
   isControllerConfig,
   isRetired,
   readGoals,
+  selfStoredConfigs,
   throttledRateOf,
 } from './configs/goals.ts';
 export { ignoredConfigs } from './configs/kafka-only-configs.ts';

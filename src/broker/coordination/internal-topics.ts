@@ -38,3 +38,8 @@ export const shareStateTopic: InternalTopic = {
   // The share coordinator deletes old records itself.
   configs: { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'compression.type': 'uncompressed' },
 };
+
+/** The min.insync.replicas of a new internal topic. Up to 2, it keeps the default of other topics, which rises when the cluster grows. */
+export function ownMinIsr(minIsr: number): number | undefined {
+  return minIsr > 2 ? minIsr : undefined;
+}

@@ -5,7 +5,7 @@ import { asKafkaError, type ErrorName, type RequestInput, type ResponseOf } from
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import type { AuditLog } from '#security';
 import type { Coordinators } from '../coordination/coordinators.ts';
-import type { InternalTopic } from '../coordination/internal-topics.ts';
+import { type InternalTopic, ownMinIsr } from '../coordination/internal-topics.ts';
 import type { ClientQuotas } from '../quotas/client-quotas.ts';
 import { auditedClient } from '../requests/audited-changes.ts';
 import type { Caller } from '../requests/caller.ts';
@@ -125,12 +125,11 @@ export class TopicCreator {
 
   #createInternalTopic(topic: InternalTopic): Promise<unknown> {
     const read = this.#options.configs.ofBroker(this.#options.image());
-    // Up to 2, the topic keeps the default of other topics, which rises when the cluster grows.
-    const minIsr = topic.minIsr === undefined ? 0 : read(topic.minIsr);
+    const minIsr = topic.minIsr && ownMinIsr(read(topic.minIsr));
     const configs = {
       ...topic.configs,
       'segment.bytes': String(read(topic.segmentBytes)),
-      ...(minIsr > 2 && { 'min.insync.replicas': String(minIsr) }),
+      ...(minIsr !== undefined && { 'min.insync.replicas': String(minIsr) }),
     };
     const wanted = {
       name: topic.name,

@@ -88,11 +88,24 @@ export function goalRecords(image: MetadataImage, changes: Partial<Goals>): Meta
     'cluster.goal.replication.factors': pairs(goals.replicationFactors),
     'cluster.goal.throttled.rate': hasOpenGoals(goals) ? goals.throttledRate : undefined,
   };
-  return Object.entries(values).flatMap(([name, value]) => clusterConfigRecords(image, name, String(value ?? '') || null));
+  return Object.entries(values).flatMap(([name, value]) =>
+    clusterConfigRecords(image, name as keyof typeof values, String(value ?? '') || null),
+  );
 }
 
+/** The settings for which a cluster stores a value by itself. That value overrides the start settings, so brokers warn about a difference. */
+export const selfStoredConfigs = [
+  'min.insync.replicas',
+  'controller.quorum.target.voters',
+  'offsets.retention.minutes',
+  'bucket.retention.ms',
+  'bucket.take.over',
+] as const;
+
+type StoredConfigName = (typeof selfStoredConfigs)[number] | Extract<ConfigName, `cluster.goal.${string}`> | typeof bucketOwnershipConfig;
+
 /** Creates the record that sets or removes a config of all brokers, unless it already has this value. */
-export function clusterConfigRecords(image: MetadataImage, name: string, value: string | null): MetadataRecord[] {
+export function clusterConfigRecords(image: MetadataImage, name: StoredConfigName, value: string | null): MetadataRecord[] {
   if ((image.configs.of('broker', '').get(name) ?? null) === value) return [];
   return [{ name: 'ConfigRecord', value: { resourceType: configResourceCodes.broker, resourceName: '', name, value } }];
 }

@@ -1,5 +1,6 @@
 import { finishSteps } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { clusterConfigRecords } from '../configs/goals.ts';
 import {
   eligibleLeaderReplicasFeature,
   groupVersionFeature,
@@ -7,7 +8,6 @@ import {
   streamsVersionFeature,
   transactionVersionFeature,
 } from '../features.ts';
-import { configResourceCodes } from '../image/image.ts';
 import { initialMetadataVersion, metadataVersionFeature } from '../image/metadata-versions.ts';
 import { partitionChangesOfConfigs } from './config-consequences.ts';
 import type { MetadataView } from './partition-change.ts';
@@ -30,9 +30,8 @@ export function bootstrapRecords({ image, configs }: MetadataView): MetadataReco
   const name = 'min.insync.replicas';
   const value = configs.startProperty(name);
   if (value !== undefined && !image.configs.of('broker', '').has(name)) {
-    const config = { resourceType: configResourceCodes.broker, resourceName: '', name, value };
-    const record: MetadataRecord = { name: 'ConfigRecord', value: config };
-    records.push(record, ...finishSteps(partitionChangesOfConfigs({ image, configs }, [record])));
+    const stored = clusterConfigRecords(image, name, value);
+    records.push(...stored, ...finishSteps(partitionChangesOfConfigs({ image, configs }, stored)));
   }
   return records;
 }
