@@ -233,7 +233,12 @@ export class Broker {
       addressOf: (brokerId, local) => addresses.of(brokerId, local),
     };
 
-    const { authorizer, brokerAuthenticator, clientLogins } = createLogins(options, parts, { loader, catchUpGate, status });
+    const { authorizer, brokerAuthenticator, clientLogins } = createLogins(options, parts, {
+      loader,
+      catchUpGate,
+      initGate: this.#initGate,
+      status,
+    });
 
     // Requests
     const events = new EventLog({ nodeId, clock, isController });

@@ -9,7 +9,7 @@ import { createFirstAdmin } from './first-admin.ts';
 
 const renewalCheckIntervalMs = 60_000;
 const existingAdmin =
-  'the admin user keeps its password, so this broker cannot write client.properties. Copy the old file into the folder security of its data, and restart it. ' +
+  'the admin user was removed or keeps its password, so this broker cannot write client.properties. Copy the old file into the folder security of its data, and restart it. ' +
   'If the password is lost, see "Change the password of the admin" in docs/operating/security.md';
 const peerCheckDelayMs = 5_000;
 const renewalWarningIntervalMs = 86_400_000;

@@ -7,7 +7,7 @@ const passwordBytes = 18;
 
 /** The first user of a cluster, until it exists. */
 export interface NewAdmin extends Credentials {
-  /** Whether the broker may be an addition to an older cluster. It must not bring back a user who was removed there. */
+  /** Whether the broker may be an addition to an older cluster. It must not give that cluster another admin. */
   readonly onlyIfNoUsers?: boolean;
   /** Whether other brokers have chosen other passwords at the same time. The voter with the lowest id then creates the user. */
   readonly onlyOnFirstVoter?: boolean;

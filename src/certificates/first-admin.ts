@@ -1,44 +1,48 @@
 import type { Broker } from '#broker';
-import { markAsSharedPassword, minScramIterations, scramSaltBytes } from '#metadata';
-import type { Random } from '#platform';
-import { KafkaError } from '#protocol';
-import { alterUserScramCredentials } from '#protocol/apis/alter-user-scram-credentials.ts';
-import { type Credentials, createScramUpsertion, hasOtherPassword, type SecurityFiles } from '#security';
+import { addDeclaredUsers, type DeclaredUserState, findDeclaredUserState, hasHadUsers } from '#client';
+import type { Platform } from '#platform';
+import { commandLine } from '#platform/command-line.ts';
+import type { Credentials, SecurityFiles } from '#security';
 import type { NewAdmin } from './create-security-files.ts';
-
-const mechanisms = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
 
 /**
  * Creates the admin user of a new secure cluster, as soon as the cluster has a controller. Keeps an existing user, because another broker with
  * the same CA may have created it.
- * @returns the user; undefined if it existed before this broker, or if its password was changed
+ * @returns the user; undefined if it existed before this broker, if it was removed, or if its password was changed
  */
 export async function createFirstAdmin(
   files: SecurityFiles,
   broker: Pick<Broker, 'cluster' | 'whenRunning'>,
-  { random, isFirstVoter }: { readonly random: Random; isFirstVoter(): boolean },
+  { random, log, isFirstVoter }: Pick<Platform, 'random' | 'log'> & { isFirstVoter(): boolean },
 ): Promise<Credentials | undefined> {
   const text = files.find('newAdmin');
   if (text === undefined) return undefined;
   const { onlyIfNoUsers, onlyOnFirstVoter, ...admin } = JSON.parse(text) as NewAdmin;
   const { cluster } = broker;
   await broker.whenRunning();
-  const { scramCredentials } = cluster.metadata;
-  const wasRemoved = onlyIfNoUsers && scramCredentials.users().length > 0 && scramCredentials.of(admin.user) === undefined;
-  // All brokers with the same CA know the first password. A new broker must not make it valid again, not even for a removed mechanism.
-  if (wasRemoved || (onlyOnFirstVoter && !isFirstVoter()) || (await hasOtherPassword(scramCredentials, admin.user, admin.password))) {
-    files.remove('newAdmin');
-    return undefined;
+  const image = () => cluster.metadata;
+  const isLate = onlyIfNoUsers && hasHadUsers(image()) && image().scramCredentials.of(admin.user) === undefined;
+  if (!isLate && (!onlyOnFirstVoter || isFirstVoter())) {
+    const warn = (message: string) => log.warn({}, message);
+    const [state] = await addDeclaredUsers(cluster, [{ name: admin.user, password: admin.password }], { image, random, warn });
+    if (state === 'as declared') return admin;
   }
-  for (const mechanism of mechanisms) {
-    if (cluster.metadata.scramCredentials.get(admin.user, mechanism) !== undefined) continue;
-    const salt = markAsSharedPassword(random.bytes(scramSaltBytes));
-    const upsertion = await createScramUpsertion({ ...admin, mechanism, iterations: minScramIterations, salt });
-    // One request per mechanism, because a request may contain each user only once.
-    const { results } = await cluster.send('controller', alterUserScramCredentials, { deletions: [], upsertions: [upsertion] });
-    const [result] = results;
-    if (result!.errorCode !== 'NONE')
-      throw new KafkaError(result!.errorCode, `cannot create the user ${admin.user}: ${result!.errorMessage}`);
-  }
-  return admin;
+  files.remove('newAdmin');
+  return undefined;
+}
+
+/** Explains why the user in `KAFKA_LITE_ADMIN` cannot log in. Undefined if it can, or if another broker may still create it. */
+export async function explainUnusedAdmin(
+  { user, password }: Credentials,
+  { cluster }: Pick<Broker, 'cluster'>,
+): Promise<string | undefined> {
+  if (!hasHadUsers(cluster.metadata)) return undefined;
+  const add = `run "${commandLine`user add ${user} --bootstrap-server=HOST:PORT`}"`;
+  const explanations: Partial<Record<DeclaredUserState, string>> = {
+    'other password': `the user ${user} keeps another password. Remove the variable, or ${add} to change the password`,
+    removed: `the user ${user} was removed, and stays removed. Remove the variable, or ${add} to add the user again`,
+    'never created': `the cluster already has its first user. Remove the variable, or ${add} and add User:${user} to super.users on all brokers`,
+  };
+  const explanation = explanations[await findDeclaredUserState({ name: user, password }, { image: () => cluster.metadata })];
+  return explanation && `KAFKA_LITE_ADMIN has no effect: ${explanation}.`;
 }

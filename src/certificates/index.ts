@@ -1,7 +1,8 @@
 /** The CA of a secure cluster: creates its files and first user, joins brokers, renews their certificates, and rotates the CA. */
 export { BrokerCertificateFiles, type FirstAdmin } from './certificate-files.ts';
 export { credentialsIn, updateClientSettings } from './client-settings.ts';
-export { createSecurityFiles, openCertificates, openSecurityFiles, readFile } from './create-security-files.ts';
+export { createSecurityFiles, openCertificates, openSecurityFiles, readAdmin, readFile } from './create-security-files.ts';
+export { explainUnusedAdmin } from './first-admin.ts';
 export { type Invitation, type JoinOptions, joinCluster } from './join-cluster.ts';
 export { secureCluster } from './local-cluster.ts';
 export { needsToken, prepareCertificate } from './renewal.ts';

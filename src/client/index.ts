@@ -3,7 +3,17 @@
  * producers, consumers, transactions, and the administration of consumer groups. The CLI uses this client over the network, and the HTTP
  * API uses it inside a broker.
  */
+
 export { type AclFilter, type AclSelection, addAcls, findAcls, removeAcls, toAclFilters } from './access/acls.ts';
+export {
+  addDeclaredAcls,
+  addDeclaredUsers,
+  type DeclaredAccessOptions,
+  type DeclaredUser,
+  type DeclaredUserState,
+  findDeclaredUserState,
+  hasHadUsers,
+} from './access/declared-access.ts';
 export {
   alterQuotas,
   findQuotas,

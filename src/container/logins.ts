@@ -48,8 +48,9 @@ export function fillLogins(setUp: SetUp, { hasOtherUsers, allowsUnsignedTokens }
       'KAFKA_CLIENT_USERS: user',
       'KAFKA_CLIENT_PASSWORDS: ...',
     );
+  const storesUsers = listeners.some(({ mechanisms }) => mechanisms.some((mechanism) => mechanism.startsWith('SCRAM')));
   for (const listener of listeners) {
-    fillBitnamiLogins(setUp, listener, users);
+    fillBitnamiLogins(setUp, listener, users, storesUsers);
     for (const mechanism of listener.mechanisms) {
       checkVerifier(setUp, listener, mechanism, allowsUnsignedTokens);
       const options = readJaasOptions(setUp, listener, mechanism);
@@ -57,7 +58,7 @@ export function fillLogins(setUp: SetUp, { hasOtherUsers, allowsUnsignedTokens }
       if (name && password && !users.has(name) && isStoredInZooKeeper(setUp, listener, mechanism)) users.set(name, password);
     }
   }
-  return listeners.some(({ mechanisms }) => mechanisms.some((mechanism) => mechanism.startsWith('SCRAM'))) ? users : new Map();
+  return storesUsers ? users : new Map();
 }
 
 /** Returns the client settings for the section KafkaClient of the JAAS file in KAFKA_OPTS, if there is one. @throws UserError */
@@ -133,14 +134,21 @@ function readBitnamiUsers(setUp: SetUp): Map<string, string> {
   return new Map(names.map((name, index) => [name, passwords[index] ?? '']));
 }
 
-function fillBitnamiLogins(setUp: SetUp, listener: SaslListener, clients: ReadonlyMap<string, string>): void {
+/**
+ * @param storesUsers whether the clients become users of the cluster. PLAIN then checks their stored passwords. A copy in the JAAS settings
+ * would stay valid after a removal or a new password
+ */
+function fillBitnamiLogins(setUp: SetUp, listener: SaslListener, clients: ReadonlyMap<string, string>, storesUsers: boolean): void {
   const isController = splitList(setUp.get('controller.listener.names')).includes(listener.name);
   const [prefix, defaultUser] = isController ? ['KAFKA_CONTROLLER', 'controller_user'] : ['KAFKA_INTER_BROKER', 'user'];
   const interBroker = setUp.get('inter.broker.listener.name') ?? setUp.get('security.inter.broker.protocol') ?? 'INTERNAL';
   const password = isController || listener.name === interBroker ? setUp.secret(`${prefix}_PASSWORD`) : undefined;
   const username = setUp.secret(`${prefix}_USER`) ?? defaultUser;
   const login = password === undefined ? [] : Object.entries({ username, password });
-  const users = isController ? [] : Array.from(clients, ([name, secret]) => [`user_${name}`, secret] as const);
+  // If this broker logs in as one of the clients, other brokers may use other ones. They must log in before any user is stored.
+  const brokers = password !== undefined && clients.get(username) === password ? splitList(setUp.get('super.users'), ';') : [];
+  const inSettings = isController ? [] : [...clients].filter(([name]) => !storesUsers || brokers.includes(`User:${name}`));
+  const users = inSettings.map(([name, secret]) => [`user_${name}`, secret] as const);
   for (const mechanism of listener.mechanisms) {
     const options = [...login, ...(mechanism === 'PLAIN' ? users : [])];
     if (options.length > 0 && mechanism !== 'OAUTHBEARER' && listener.find(mechanism, 'sasl.jaas.config') === undefined)

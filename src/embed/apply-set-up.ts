@@ -14,10 +14,10 @@ export async function applySetUp(
   { warn = () => {}, emptied }: { warn?: (message: string) => void; emptied?: ReadonlySet<string> } = {},
 ): Promise<void> {
   await untilSameMetadata(cluster);
-  const credentials = () => cluster.image.scramCredentials;
+  const access = { random: new SystemRandom(), image: () => cluster.image, undoesRemovals: true };
   const registry = () => cluster.anyReachableBroker().broker!.schemas.registryOfRecords();
   try {
-    await applyDescription(cluster, mergeDescriptions(description), { random: new SystemRandom(), credentials, registry, warn, emptied });
+    await applyDescription(cluster, mergeDescriptions(description), { ...access, registry, warn, emptied });
   } catch (error) {
     throw toOptionError(error);
   }

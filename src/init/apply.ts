@@ -1,35 +1,28 @@
 import {
-  addAcls,
+  addDeclaredAcls,
+  addDeclaredUsers,
   addPartitions,
   alterSettings,
   type Cluster,
+  type DeclaredAccessOptions,
   describeSettings,
-  findAcls,
   isRetriableFailure,
   type KnownTopic,
   readMetadata,
-  scramMechanisms,
   sendToController,
-  setPassword,
-  toAclFilters,
   withRetry,
 } from '#client';
-import { minScramIterations, type ScramCredentialsImage } from '#metadata';
 import { pluralize } from '#notation';
-import type { Random } from '#platform';
 import { commandLine } from '#platform/command-line.ts';
 import { isRetriable, KafkaError } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import type { SchemaRegistry } from '#schemas/model/registry.ts';
-import { type Acl, aclKey, hasOtherPassword } from '#security';
+import type { Acl } from '#security';
 import { type DescribedTopic, type DescribedUser, type Description, toTopicCreation } from './description.ts';
 import { isBehindOtherWriter, seedTopic } from './seed.ts';
 import { InitError } from './source.ts';
 
-interface ApplyOptions {
-  readonly random: Random;
-  /** Returns the stored credentials. Kafka's protocol cannot tell whether a user has a certain password. */
-  credentials(): ScramCredentialsImage;
+interface ApplyOptions extends DeclaredAccessOptions {
   /** Returns the registry whose ids the records of the cluster use. Only called if the description has schemas. */
   registry(): Promise<SchemaRegistry>;
   /** Receives each difference between the description and the cluster that remains. */
@@ -39,8 +32,8 @@ interface ApplyOptions {
 }
 
 /**
- * Creates what a cluster lacks of a description, except for `config`, which brokers read when they start. Deletes nothing. Safe to repeat,
- * and to run on several brokers at the same time.
+ * Creates what a cluster lacks of a description, except for `config`, which brokers read when they start. Deletes nothing. Users and ACLs
+ * that were removed stay removed. Safe to repeat, and to run on several brokers at the same time.
  * @throws InitError if the cluster rejects a topic, a schema or a record; KafkaError, NetworkError
  */
 export async function applyDescription(cluster: Cluster, description: Description, options: ApplyOptions): Promise<void> {
@@ -55,8 +48,8 @@ export async function applyDescription(cluster: Cluster, description: Descriptio
     topics.filter(({ name }) => !created.has(name)),
   );
   for (const topic of topics) if (existing.has(topic.name)) await updateTopic(cluster, topic, existing.get(topic.name)!, options);
-  await Promise.all(users.map((user) => addUser(cluster, user, options)));
-  await addMissingAcls(cluster, acls);
+  await addUsers(cluster, users, options);
+  await addAcls(cluster, acls, options);
   await Promise.all((await addSchemas(cluster, description, options)).map((topic) => seed(cluster, topic, options)));
 }
 
@@ -141,27 +134,29 @@ function mayDeleteRecords(setting: string, current: string, wanted: string): boo
   return isLimit && limit(wanted) < limit(current);
 }
 
-/** Keeps a password that was changed later, because the old one may have leaked. */
-async function addUser(cluster: Cluster, user: DescribedUser, { credentials, random, warn }: ApplyOptions): Promise<void> {
-  const { name, place } = user;
-  const passwords = Map.groupBy(scramMechanisms, (mechanism) => user.passwordsByMechanism?.get(mechanism) ?? user.password);
-  for (const [password, mechanisms] of passwords) {
-    if (!(await hasOtherPassword(credentials(), name, password, mechanisms))) continue;
-    const fix = `Run "${commandLine`user add ${name} --bootstrap-server=HOST:PORT`}" to change it`;
-    return warn(place.describe(undefined, 'the user exists and keeps another password', fix));
-  }
-  // A crash can leave a user with only one mechanism.
-  for (const [password, mechanisms] of passwords) {
-    if (mechanisms.some((mechanism) => credentials().get(name, mechanism) === undefined))
-      await setPassword(cluster, { user: name, password, mechanisms, iterations: minScramIterations, random });
+async function addUsers(cluster: Cluster, users: readonly DescribedUser[], options: ApplyOptions): Promise<void> {
+  const states = await addDeclaredUsers(cluster, users, options);
+  for (const [index, { name, place }] of users.entries()) {
+    const command = commandLine`user add ${name} --bootstrap-server=HOST:PORT`;
+    if (states[index] === 'other password')
+      options.warn(place.describe(undefined, 'the user exists and keeps another password', `Run "${command}" to change it`));
+    if (states[index] === 'removed')
+      options.warn(
+        place.describe(undefined, 'the user was removed, and stays removed', `Remove it here too, or run "${command}" to add it again`),
+      );
   }
 }
 
-async function addMissingAcls(cluster: Cluster, acls: readonly Acl[]): Promise<void> {
-  if (acls.length === 0) return;
-  const existing = new Set((await findAcls(cluster, toAclFilters({}, { withPatterns: false }))).map(aclKey));
-  const missing = acls.filter((acl) => !existing.has(aclKey(acl)));
-  if (missing.length > 0) await addAcls(cluster, missing);
+async function addAcls(cluster: Cluster, acls: readonly Acl[], options: ApplyOptions): Promise<void> {
+  const removed = await addDeclaredAcls(cluster, acls, options);
+  if (removed.length === 0) return;
+  const { permission, principal, operation, resourceType, resourceName, patternType } = removed[0]!;
+  const example = `${permission} ${principal} to ${operation} ${resourceType} ${resourceName}${patternType === 'prefixed' ? '*' : ''}`;
+  const command = commandLine`config unset broker default cluster.init.acls --bootstrap-server=HOST:PORT`;
+  options.warn(
+    `acls: removed ACLs stay removed. The cluster lacks ${pluralize(removed.length, 'ACL')} of the init file, such as "${example}". ` +
+      `Remove them there too. To add all of them again, run "${command}" and restart this broker.`,
+  );
 }
 
 /** An offline partition causes only a warning. Otherwise one lost broker would keep all others from restarting. */

@@ -1,4 +1,5 @@
-import type { ConfigTexts, ScramMechanism } from '#metadata';
+import type { DeclaredUser } from '#client';
+import type { ConfigTexts } from '#metadata';
 import type { GivenJson } from '#notation';
 import type { AclOperation, RecordInput, RequestInput } from '#protocol';
 import type { createTopics } from '#protocol/apis/create-topics.ts';
@@ -141,11 +142,7 @@ export interface DescribedSchema extends LocalSchema {
   readonly hasPositions: boolean;
 }
 
-export interface DescribedUser {
-  readonly name: string;
-  readonly password: string;
-  /** Overrides `password`. Only Kafka's tools set a password for one mechanism. */
-  readonly passwordsByMechanism?: ReadonlyMap<ScramMechanism, string>;
+export interface DescribedUser extends DeclaredUser {
   readonly place: Place;
 }
 

@@ -19,6 +19,7 @@ export {
   selfStoredConfigs,
   throttledRateOf,
 } from './configs/goals.ts';
+export { type InitConfigName, isInitConfig } from './configs/init-configs.ts';
 export { ignoredConfigs } from './configs/kafka-only-configs.ts';
 export { isMissingInKafka } from './configs/missing-in-kafka.ts';
 export { type CheckedName, type ConfigName, type ConfigTexts, hasAuthorizer, readConfig } from './configs/read.ts';

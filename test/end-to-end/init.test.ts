@@ -1,17 +1,23 @@
 import { Kafka, logLevel } from 'kafkajs';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { Broker } from '#broker';
 import {
+  alterSettings,
   type Cluster,
   ClusterWithTimeouts,
   deleteRecordsBefore,
   describeSettings,
   findOffsetsOrThrow,
   latestTimestamp,
+  removeAcls,
+  removeCredential,
   scanTopic,
+  toAclFilters,
 } from '#client';
 import { startCluster } from '#embed';
+import { createHttpListener } from '#http';
 import { applyDescription, type Description, type InitOptions, readDescription } from '#init';
-import { memoryDisk, SystemRandom } from '#platform';
+import { memoryDisk, nodePlatform, SystemRandom } from '#platform';
 import { hasOtherPassword } from '#security';
 import { BrokersInProcess } from '../support/brokers-in-process.ts';
 import { freePorts } from '../support/ports.ts';
@@ -35,7 +41,7 @@ async function applyParsed(description: Description, through: Cluster = cluster)
   const warnings: string[] = [];
   await applyDescription(through, description, {
     random: new SystemRandom(),
-    credentials: () => cluster.metadata.scramCredentials,
+    image: () => cluster.metadata,
     registry: () => expect.unreachable('A description without schemas needs no registry.'),
     warn: (message) => warnings.push(message),
   });
@@ -77,7 +83,7 @@ test('three brokers that apply the same description at the same time write each 
 
   expect(warnings.flat()).toEqual([]);
   expect(await valuesOf('together')).toEqual(inTwoPartitions);
-  expect([...sent].sort()).toEqual(['DescribeAcls', 'DescribeConfigs', 'ListOffsets', 'Metadata']);
+  expect([...sent].sort()).toEqual(['DescribeConfigs', 'ListOffsets', 'Metadata']);
 });
 
 /** The cluster, with a function that is called before each request. */
@@ -153,6 +159,81 @@ test('a user can have a password for each mechanism, and a second start does not
   expect(scramCredentials.of('dora')!.size).toBe(2);
   expect(await hasOtherPassword(scramCredentials, 'dora', 'short', ['SCRAM-SHA-256'])).toBe(false);
   expect(await hasOtherPassword(scramCredentials, 'dora', 'long', ['SCRAM-SHA-512'])).toBe(false);
+});
+
+test('a removed user or mechanism stays removed, and a user who is declared later is added', async () => {
+  await apply({ users: { gone: 'leaked', half: 'h' } });
+  for (const code of [1, 2]) await removeCredential(cluster, 'gone', code);
+  await removeCredential(cluster, 'half', 1);
+
+  const warnings = await apply({ users: { gone: 'leaked', half: 'h', later: 'l' } });
+
+  expect(warnings).toEqual([expect.stringMatching(/^users.gone: the user was removed.*user add gone/)]);
+  expect(['gone', 'half', 'later'].map((name) => cluster.metadata.scramCredentials.of(name)?.size)).toEqual([undefined, 1, 2]);
+});
+
+test('a crash between the two mechanisms of a user does not look like a removal', async () => {
+  let left = 1;
+  const crashing = observed((api) => {
+    if (api === 'AlterUserScramCredentials' && left-- <= 0) throw new Error('crash');
+  });
+  await expect(apply({ users: { erin: 'e' } }, crashing)).rejects.toThrow('crash');
+
+  expect(await apply({ users: { erin: 'e' } })).toEqual([]);
+  expect(cluster.metadata.scramCredentials.of('erin')!.size).toBe(2);
+});
+
+test('a removed ACL stays removed until the advice is followed, and an ACL that is declared later is added', async () => {
+  const aclOf = (topic: string) => ({ user: 'User:fred', topic, allow: 'read' as const });
+  const topics = () =>
+    cluster.metadata.acls.all().flatMap(({ principal, resourceName }) => (principal === 'User:fred' ? resourceName : []));
+  await apply({ acls: [aclOf('revoked')] });
+  await removeAcls(cluster, toAclFilters({ users: ['fred'] }, { withPatterns: false }));
+  const later = { acls: [aclOf('revoked'), aclOf('later')] };
+
+  expect(await apply(later)).toEqual([expect.stringMatching(/read topic revoked.*config unset broker default cluster.init.acls/)]);
+  expect(topics()).toEqual(['later']);
+
+  await alterSettings(cluster, { kind: 'broker', name: '' }, { 'cluster.init.acls': null });
+  expect(await apply(later)).toEqual([]);
+  expect(topics().sort()).toEqual(['later', 'revoked']);
+});
+
+test('more ACLs than the cluster can record are added with a warning', async () => {
+  const topic = Array.from({ length: 4000 }, (_, index) => `many-${index}`);
+
+  expect(await apply({ acls: [{ user: 'User:gina', topic, allow: 'read' }] })).toEqual([
+    expect.stringContaining('cluster.init.acls is full'),
+  ]);
+  expect(cluster.metadata.acls.size).toBeGreaterThanOrEqual(4000);
+});
+
+test('the reset of an embedded cluster keeps min.insync.replicas of its options', async () => {
+  await using embedded = await startCluster({ config: { 'min.insync.replicas': 3 } });
+
+  await embedded.reset();
+
+  expect(await (await fetch(`${embedded.httpUrl}/v1/cluster/config`)).text()).toMatch(/"min.insync.replicas","value":"3"/);
+});
+
+test('a login before the first users exist is told to retry, and not that its password is wrong', async () => {
+  const [port] = (await freePorts(1)) as [number];
+  const platform = { ...nodePlatform(), disk: memoryDisk() };
+  const properties = new Map([['listener.security.protocol.map', 'CLIENTS:SASL_PLAINTEXT']]);
+  const broker = await Broker.start({
+    platform,
+    awaitsInit: true,
+    config: { nodeId: 1, port, listenerName: 'CLIENTS', peers: [], directory: '/memory', properties },
+    http: (backend) => createHttpListener({ backend, clock: platform.clock, log: platform.log }),
+  });
+  onTestFinished(() => broker.stop());
+  await broker.whenRunning();
+  const logIn = async () =>
+    (await fetch(`http://localhost:${port}/v1/topics`, { headers: { authorization: `Basic ${btoa('a:b')}` } })).status;
+
+  expect(await logIn()).toBe(503);
+  broker.admitClients();
+  expect(await logIn()).toBe(401);
 });
 
 test('no topic is created if the cluster rejects one of them', async () => {

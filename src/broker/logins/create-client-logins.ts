@@ -13,6 +13,8 @@ interface Services {
   readonly problems: ClientProblems;
   readonly brokers: Pick<BrokerAuthenticator, keyof BrokerAuthenticator>;
   readonly catchUpGate: CatchUpGate;
+  /** Opens when the broker has applied its init file and the users in its variables. */
+  readonly initGate?: CatchUpGate | undefined;
   readonly loader: Pick<MetadataLoader, 'image' | 'onImage'>;
 }
 
@@ -23,13 +25,16 @@ interface Services {
 export function createClientLogins(
   { clock, disk, random }: Pick<Platform, 'clock' | 'disk' | 'random'>,
   { log, configs, servers }: { log: Logger; configs: EffectiveConfigs; servers: readonly { readonly listener: ListenerSecurity }[] },
-  { audit, problems, brokers, brokerLogins, catchUpGate, loader }: Services,
+  { audit, problems, brokers, brokerLogins, catchUpGate, initGate, loader }: Services,
 ): ClientLogins {
   const common = { clock, disk, log, random: random.fork('logins') };
   // A broker that has not read the users yet must not reject their passwords.
   const credentials = async () => {
     if (!catchUpGate.isOpen && !(await catchUpGate.pass(undefined)))
       throw new KafkaError('BROKER_NOT_AVAILABLE', 'this broker has not read the users from the metadata log yet');
+    const awaitsFirstUsers = () => initGate?.isOpen === false && loader.image.scramCredentials.users().length === 0;
+    if (awaitsFirstUsers()) await initGate?.pass(undefined);
+    if (awaitsFirstUsers()) throw new KafkaError('BROKER_NOT_AVAILABLE', 'this broker has not created the first users yet');
     return loader.image.scramCredentials;
   };
   const listeners = servers.flatMap(({ listener }) => {

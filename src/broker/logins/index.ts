@@ -24,7 +24,12 @@ export const loginHandlers = [
 export function createLogins(
   options: BrokerOptions,
   parts: BrokerParts,
-  { loader, catchUpGate, status }: { loader: MetadataLoader; catchUpGate: CatchUpGate; status: BrokerStatus },
+  {
+    loader,
+    catchUpGate,
+    initGate,
+    status,
+  }: { loader: MetadataLoader; catchUpGate: CatchUpGate; initGate: CatchUpGate | undefined; status: BrokerStatus },
 ): { authorizer: Authorizer; brokerAuthenticator: BrokerAuthenticator; clientLogins: ClientLogins } {
   const { log, audit, configs, servers, problems, credentials } = parts;
   const image = () => loader.image;
@@ -36,7 +41,7 @@ export function createLogins(
   const clientLogins = createClientLogins(
     options.platform,
     { configs, servers, log: log.child({ part: 'security' }) },
-    { audit, problems, brokers: brokerAuthenticator, brokerLogins: credentials.logins, catchUpGate, loader },
+    { audit, problems, brokers: brokerAuthenticator, brokerLogins: credentials.logins, catchUpGate, initGate, loader },
   );
   return { authorizer, brokerAuthenticator, clientLogins };
 }

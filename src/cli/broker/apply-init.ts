@@ -1,5 +1,5 @@
 import { type Broker, rolesOf } from '#broker';
-import { isRetriableFailure } from '#client';
+import { hasHadUsers, isRetriableFailure } from '#client';
 import { applyDescription, type Description, explainUnusedAccess, InitError } from '#init';
 import { hasAuthorizer } from '#metadata';
 import { backoffMs, backoffs, type Platform, sleep } from '#platform';
@@ -31,7 +31,7 @@ export async function applyInit(broker: Broker, { clock, random }: Platform, run
   const checksAcls = hasAuthorizer(settings.properties);
   const unused = explainUnusedAccess(description, { checksPasswords: hasSecureListener(settings), checksAcls }, 'Add --secure');
   for (const message of [...description.notes, ...unused]) warn(message);
-  const credentials = () => cluster.metadata.scramCredentials;
+  const image = () => cluster.metadata;
   const registry = () => broker.schemas.registryOfRecords();
   // A node that is only a broker does not know how many others will come.
   const maxBrokers = rolesOf(settings.properties).isController ? settings.peers.length + 1 : Number.POSITIVE_INFINITY;
@@ -43,7 +43,7 @@ export async function applyInit(broker: Broker, { clock, random }: Platform, run
     );
     if (waiting !== undefined) return `topic ${waiting.name} needs ${waiting.replicationFactor} brokers`;
     // A new cluster gets no admin if another user exists first. This broker's data does not show that it is new: it may have restarted.
-    const isNew = topics.size === 0 && credentials().users().length === 0;
+    const isNew = topics.size === 0 && !hasHadUsers(image());
     return securing !== undefined && isNew && description.users.length > 0 ? 'the admin does not exist yet' : undefined;
   };
   await broker.whenRunning();
@@ -52,7 +52,7 @@ export async function applyInit(broker: Broker, { clock, random }: Platform, run
     status.initObstacle = findObstacle();
     if (status.initObstacle !== undefined) continue;
     try {
-      await applyDescription(cluster, checksAcls ? description : { ...description, acls: [] }, { random, credentials, registry, warn });
+      await applyDescription(cluster, checksAcls ? description : { ...description, acls: [] }, { random, image, registry, warn });
       if (isStopping()) break;
       broker.admitClients();
       return true;

@@ -84,6 +84,22 @@ test('outside the image, a backslash in a variable stays', async () => {
   expect((await readContainer(environment)).directory).toBe('C:\\temp');
 });
 
+test.each([
+  ['are only stored, so that a removal also ends PLAIN logins', {}, []],
+  ['are in the JAAS settings if no listener has SCRAM', { KAFKA_SASL_ENABLED_MECHANISMS: 'PLAIN' }, ['user_one', 'user_two', 'user_app']],
+  [
+    'are in the JAAS settings if brokers log in as them',
+    { KAFKA_INTER_BROKER_USER: 'one', KAFKA_INTER_BROKER_PASSWORD: 'x', KAFKA_SUPER_USERS: 'User:one;User:two' },
+    ['user_one', 'user_two'],
+  ],
+])('the users in KAFKA_CLIENT_USERS %s', async (_, more, expected) => {
+  const users = { KAFKA_CLIENT_USERS: 'one,two,app', KAFKA_CLIENT_PASSWORDS: 'x,y,z', KAFKA_INTER_BROKER_LISTENER_NAME: 'OTHER' };
+
+  const { properties } = await read({ ...sasl, ...users, ...more });
+
+  expect(properties.get('listener.name.other.plain.sasl.jaas.config')?.match(/user_\w+/g) ?? []).toEqual(expected);
+});
+
 test('the SCRAM login of a broker becomes a user only if the broker needed it in ZooKeeper', () => {
   const scram = {
     ...sasl,

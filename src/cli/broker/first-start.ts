@@ -1,13 +1,23 @@
 import { dirname } from 'node:path';
-import type { FirstAdmin } from '#certificates';
-import { formatAddress, isLoopback, type Logger } from '#platform';
+import type { Broker } from '#broker';
+import { explainUnusedAdmin, type FirstAdmin, readAdmin } from '#certificates';
+import { type Disk, type Environment, formatAddress, isLoopback, type Logger } from '#platform';
 import { commandLine, quoteForShell } from '#platform/command-line.ts';
-import { printNotices } from '../print.ts';
+import { printNotice, printNotices } from '../print.ts';
 
 /** Tells the user how to log in to a new secure cluster. Only a terminal gets the password, so that no log file has it. */
 export function announceAdmin(admin: FirstAdmin, log: Logger): void {
   if (process.stderr.isTTY) printNotices(explainConnections(admin));
   else log.info({}, `the cluster is secure; the settings and the password of its admin are in ${admin.settingsPath}`);
+}
+
+/** Only the first start of a cluster creates the user in `KAFKA_LITE_ADMIN`. @throws UserError if the variable is not valid */
+export async function warnIfAdminIsUnused(broker: Broker, environment: Environment, disk: Disk): Promise<void> {
+  const admin = readAdmin(environment, disk);
+  if (admin === undefined) return;
+  await broker.whenRunning();
+  const explanation = await explainUnusedAdmin(admin, broker);
+  if (explanation !== undefined) printNotice(`warning: ${explanation}`);
 }
 
 /**

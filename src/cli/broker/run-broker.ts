@@ -38,7 +38,7 @@ import { print, printNotice } from '../print.ts';
 import { keepProcessAlive, onStopSignals } from '../signals.ts';
 import { connectOnLoopback, connectToSelfDirectly, warnIfUnknown } from './advertised-host.ts';
 import { rememberBucket } from './bucket.ts';
-import { announceAdmin } from './first-start.ts';
+import { announceAdmin, warnIfAdminIsUnused } from './first-start.ts';
 import { httpAccessOf } from './http-access.ts';
 import { findSpecificHost } from './listeners.ts';
 import type { BrokerSettings } from './options.ts';
@@ -131,6 +131,9 @@ export async function runBroker(
           const securing = certificates?.handleStart(broker, platform).then((admin) => {
             broker.status.awaitsAdmin = false;
             if (admin !== undefined && supervisor === undefined) announceAdmin(admin, platform.log);
+            // All brokers of `up` would print the same warning.
+            if (admin === undefined && (supervisor === undefined || settings.id === 1))
+              background(warnIfAdminIsUnused(broker, process.env, platform.disk), logger, 'check KAFKA_LITE_ADMIN', 'warn');
           });
           if (init !== undefined) {
             const { applyInit } = await import('./apply-init.ts');

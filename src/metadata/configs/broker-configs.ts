@@ -25,6 +25,7 @@ import {
 import { fixedConfigs } from './fixed-configs.ts';
 import { goalConfigs } from './goal-configs.ts';
 import { groupLimitConfigs } from './group-limits.ts';
+import { initConfigs } from './init-configs.ts';
 import { quotaConfigs } from './quota-configs.ts';
 import { saslConfigs } from './sasl-configs.ts';
 import { shareConfigs } from './share-configs.ts';
@@ -652,6 +653,7 @@ const definitions = [
   ...requestConfigs,
   ...quotaConfigs,
   ...goalConfigs,
+  ...initConfigs,
   ...bucketConfigs,
   ...tieredStorageConfigs,
   ...httpConfigs,

@@ -1,6 +1,7 @@
 import type { ConfigResource } from '../image/image.ts';
 import { bucketConfigs } from './bucket-configs.ts';
 import { goalConfigs } from './goal-configs.ts';
+import { initConfigs } from './init-configs.ts';
 import { schemaConfigs } from './schema-configs.ts';
 
 /** The lowest metadata.version of Apache Kafka 4.4. */
@@ -53,7 +54,11 @@ const ownConfigs: ReadonlySet<string> = new Set([
  * @param metadataVersion finalized level of the feature metadata.version
  */
 export function isMissingInKafka(resource: ConfigResource, name: string, metadataVersion: number): boolean {
-  if (ownConfigs.has(name) || schemaConfigs.has(name) || [...goalConfigs, ...bucketConfigs].some((config) => config.name === name))
+  if (
+    ownConfigs.has(name) ||
+    schemaConfigs.has(name) ||
+    [...goalConfigs, ...initConfigs, ...bucketConfigs].some((config) => config.name === name)
+  )
     return true;
   return resource !== 'broker' && metadataVersion < kafka44 && newInKafka44.has(name);
 }

@@ -51,6 +51,16 @@ test('a client cannot copy a goal from another cluster, and AlterConfigs keeps t
   expect(readGoals(cluster.image).retiring).toEqual([2]);
 });
 
+test('AlterConfigs keeps the record of declared users, so that a removed one does not return', () => {
+  const cluster = createClusterWithTopic();
+  changeConfigs(cluster, brokerType, '', [['cluster.init.users', append, 'hash']]);
+  const resources = [{ resourceType: brokerType, resourceName: '', configs: [] }];
+
+  cluster.execute(alterConfigs(cluster.controller, { resources, validateOnly: false }));
+
+  expect(cluster.image.configs.of('broker', '').get('cluster.init.users')).toBe('hash');
+});
+
 test('min.insync.replicas can be set for a topic or for all brokers, but not for a single broker (P4)', () => {
   const cluster = createClusterWithTopic();
 

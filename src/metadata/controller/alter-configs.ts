@@ -9,6 +9,7 @@ import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { bucketOwnershipConfig } from '../configs/bucket-configs.ts';
 import type { ConfigDefinition } from '../configs/definition.ts';
 import { isControllerConfig } from '../configs/goals.ts';
+import { isInitConfig } from '../configs/init-configs.ts';
 import { escapeUserInput } from '../configs/parse.ts';
 import { checkRegistryTopicConfigs, managedByRegistry } from '../configs/registry-topic.ts';
 import { checkTieringConfigs, tieringWarnings } from '../configs/tiering-rules.ts';
@@ -46,12 +47,13 @@ interface ResourceChange {
 }
 
 /**
- * AlterConfigs: replaces all configs of a resource. Configs that are not in the request return to their defaults. Goals stay, and so does
- * the mark of the schema registry.
+ * AlterConfigs: replaces all configs of a resource. Configs that are not in the request return to their defaults. Goals stay, and so do
+ * the record of declared users and ACLs, and the mark of the schema registry.
  */
 export function alterConfigs(state: ControllerState, request: AlterConfigsRequest): Steps<Decision<AlterConfigsResponseInput>> {
   return alterResources(state, request, ({ configs }, change) => {
-    for (const name of change.before.keys()) if (!isControllerConfig(name) && name !== managedByRegistry) change.after.delete(name);
+    for (const name of change.before.keys())
+      if (!isControllerConfig(name) && !isInitConfig(name) && name !== managedByRegistry) change.after.delete(name);
     for (const { name, value } of configs) {
       if (value === null) throw new KafkaError('INVALID_REQUEST', `the request contains no value for config ${escapeUserInput(name)}`);
       change.after.set(name, value);

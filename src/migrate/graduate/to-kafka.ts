@@ -2,6 +2,7 @@ import {
   configResourceCodes,
   encodeRecord,
   isControllerConfig,
+  isInitConfig,
   isMissingInKafka,
   kafkaReleaseOf,
   managedByRegistry,
@@ -101,8 +102,8 @@ function recordsForKafka({ image, note }: StoppedCluster, level: number): Metada
   for (const resource of ['broker', 'topic', 'group'] as const)
     for (const resourceName of image.configs.names(resource))
       for (const name of image.configs.of(resource, resourceName).keys()) {
-        // The list of retired brokers stays for `adopt`. Apache Kafka accepts unknown configs of brokers.
-        if (isControllerConfig(name) || !isMissingInKafka(resource, name, level)) continue;
+        // The lists of retired brokers and of declared users stay for `adopt`. Apache Kafka accepts unknown configs of brokers.
+        if (isControllerConfig(name) || isInitConfig(name) || !isMissingInKafka(resource, name, level)) continue;
         note(`Removed the setting ${name} from ${resource} ${resourceName || 'defaults'}, because Apache Kafka does not have it.`);
         if (name === managedByRegistry)
           note(`Apache Kafka has no schema registry. Start a Confluent-compatible one: it finds the schemas in ${resourceName}.`);

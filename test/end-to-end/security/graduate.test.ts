@@ -37,10 +37,10 @@ test('graduate and adopt keep the security settings of a listener', { timeout: 9
     errors: expect.stringContaining('again: listener.name.clients.ssl.keystore.password'),
   });
   writeFileSync(kafkaFile, 'listener.name.clients.ssl.keystore.password=unused\n');
-  expect(await run('graduate')).toMatchObject({
-    code: 0,
-    errors: expect.stringContaining('Removed the setting sasl.oauthbearer.expected.issuer'),
-  });
+  const graduation = await run('graduate');
+  expect(graduation).toMatchObject({ code: 0, errors: expect.stringContaining('Removed the setting sasl.oauthbearer.expected.issuer') });
+  // Without this record, a user who was removed would return after `adopt`.
+  expect(graduation.errors).not.toContain('cluster.init.users');
 
   expect(readFileSync(kafkaFile, 'utf8').split('\n')).toEqual(
     expect.arrayContaining([

@@ -1,0 +1,145 @@
+/**
+ * Declared users and ACLs: those in init files and variables, and the first admin. Every start of every broker sees them again. So the
+ * cluster records each one that was applied. A recorded user or ACL that is missing was removed, and stays removed.
+ */
+import { createHash } from 'node:crypto';
+import {
+  configOperationCodes,
+  type InitConfigName,
+  type MetadataImage,
+  minScramIterations,
+  readConfig,
+  type ScramMechanism,
+} from '#metadata';
+import type { Random } from '#platform';
+import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
+import { type Acl, aclKey, hasOtherPassword } from '#security';
+import { sendToController } from '../admin/controller.ts';
+import { createRequestError } from '../admin/request-error.ts';
+import { settingsOwnerCodes } from '../admin/settings.ts';
+import type { Cluster } from '../cluster.ts';
+import { addAcls } from './acls.ts';
+import { scramMechanisms, setPassword } from './users.ts';
+
+/** A config value has at most 32 KiB, which is about 3,600 hashes of this length. */
+const hashLength = 8;
+
+export interface DeclaredUser {
+  readonly name: string;
+  readonly password: string;
+  /** Overrides `password`. Only Kafka's tools set a password for one mechanism. */
+  readonly passwordsByMechanism?: ReadonlyMap<ScramMechanism, string>;
+}
+
+export interface DeclaredAccessOptions {
+  readonly random: Random;
+  /** Returns the metadata of a broker that has caught up. Kafka's protocol cannot tell whether a user has a certain password. */
+  image(): Pick<MetadataImage, 'configs' | 'scramCredentials' | 'acls'>;
+  warn(message: string): void;
+  /** True for a test cluster, which always gets the access in its options. It neither reads nor writes the record. */
+  readonly undoesRemovals?: boolean | undefined;
+}
+
+export type DeclaredUserState = 'as declared' | 'other password' | 'removed' | 'never created';
+
+/** Compares a declared user with the cluster. */
+export async function findDeclaredUserState(
+  user: DeclaredUser,
+  options: Omit<DeclaredAccessOptions, 'random' | 'warn'>,
+): Promise<DeclaredUserState> {
+  // Read both from one image. A later one may already record a user that another broker is creating.
+  const image = options.image();
+  if (image.scramCredentials.of(user.name) === undefined)
+    return isRecordedIn(image, 'cluster.init.users', options)(user.name) ? 'removed' : 'never created';
+  for (const [password, mechanisms] of passwordsOf(user))
+    if (await hasOtherPassword(image.scramCredentials, user.name, password, mechanisms)) return 'other password';
+  return 'as declared';
+}
+
+/**
+ * Creates the users that the cluster has never had. Keeps a password that was changed, because the old one may have leaked.
+ * @returns the state of each user afterwards
+ * @throws KafkaError, NetworkError
+ */
+export async function addDeclaredUsers(
+  cluster: Cluster,
+  users: readonly DeclaredUser[],
+  options: DeclaredAccessOptions,
+): Promise<Exclude<DeclaredUserState, 'never created'>[]> {
+  const { image, random } = options;
+  const addUser = async (user: DeclaredUser) => {
+    const { name } = user;
+    const state = await findDeclaredUserState(user, options);
+    if (state === 'removed' || state === 'other password') return state;
+    // Until the user is recorded, a missing mechanism is the result of a crash. After that, an administrator has removed it.
+    for (const [password, mechanisms] of passwordsOf(user)) {
+      const isIncomplete = mechanisms.some((mechanism) => image().scramCredentials.get(name, mechanism) === undefined);
+      if (isIncomplete && !isRecordedIn(image(), 'cluster.init.users', options)(name))
+        await setPassword(cluster, { user: name, password, mechanisms, iterations: minScramIterations, random });
+    }
+    return 'as declared';
+  };
+  const states = await Promise.all(users.map(addUser));
+  await record(
+    cluster,
+    'cluster.init.users',
+    users.map(({ name }) => name),
+    options,
+  );
+  return states;
+}
+
+/**
+ * Creates the ACLs that the cluster has never had.
+ * @returns the ACLs that stay removed
+ * @throws KafkaError, NetworkError
+ */
+export async function addDeclaredAcls(cluster: Cluster, acls: readonly Acl[], options: DeclaredAccessOptions): Promise<Acl[]> {
+  if (acls.length === 0) return [];
+  const image = options.image();
+  const existing = new Set(image.acls.all().map(aclKey));
+  const isRecorded = isRecordedIn(image, 'cluster.init.acls', options);
+  const missing = [...new Map(acls.map((acl) => [aclKey(acl), acl]))].filter(([key]) => !existing.has(key));
+  const added = missing.flatMap(([key, acl]) => (isRecorded(key) ? [] : acl));
+  if (added.length > 0) await addAcls(cluster, added);
+  await record(cluster, 'cluster.init.acls', acls.map(aclKey), options);
+  return missing.flatMap(([key, acl]) => (isRecorded(key) ? acl : []));
+}
+
+/** False until the first user of a cluster is created. */
+export function hasHadUsers({ configs, scramCredentials }: Pick<MetadataImage, 'configs' | 'scramCredentials'>): boolean {
+  return scramCredentials.users().length > 0 || configs.of('broker', '').has('cluster.init.users');
+}
+
+function passwordsOf(user: DeclaredUser): Map<string, ScramMechanism[]> {
+  return Map.groupBy(scramMechanisms, (mechanism) => user.passwordsByMechanism?.get(mechanism) ?? user.password);
+}
+
+function hashOf(key: string): string {
+  return createHash('sha256').update(key).digest('base64url').slice(0, hashLength);
+}
+
+function isRecordedIn(
+  { configs }: Pick<MetadataImage, 'configs'>,
+  name: InitConfigName,
+  { undoesRemovals }: Pick<DeclaredAccessOptions, 'undoesRemovals'>,
+): (key: string) => boolean {
+  const hashes = undoesRemovals ? [] : readConfig('broker', configs.of('broker', ''), name);
+  return (key) => hashes.includes(hashOf(key));
+}
+
+/** Call this after the creation. In the other order, a crash would make a user look removed. Appends, because brokers start together. */
+async function record(cluster: Cluster, name: InitConfigName, keys: readonly string[], options: DeclaredAccessOptions): Promise<void> {
+  const isRecorded = isRecordedIn(options.image(), name, options);
+  const hashes = new Set(keys.filter((key) => !isRecorded(key)).map(hashOf));
+  if (hashes.size === 0 || options.undoesRemovals) return;
+  const configs = [{ name, configOperation: configOperationCodes.append, value: [...hashes].join(',') }];
+  const request = { resources: [{ resourceType: settingsOwnerCodes.broker, resourceName: '', configs }], validateOnly: false };
+  const { response } = await sendToController(cluster, incrementalAlterConfigs, request, ({ responses }) => responses[0]);
+  const { errorCode, errorMessage } = response.responses[0]!;
+  if (errorCode === 'INVALID_CONFIG')
+    options.warn(
+      `${name} is full, so the next start undoes a removal. Remove users and ACLs from the init file before you remove them from the cluster.`,
+    );
+  else if (errorCode !== 'NONE') throw createRequestError(name, errorCode, errorMessage);
+}
