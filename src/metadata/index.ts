@@ -16,8 +16,10 @@ export {
   isControllerConfig,
   isRetired,
   readGoals,
+  selfStoredConfigs,
   throttledRateOf,
 } from './configs/goals.ts';
+export { type InitConfigName, isInitConfig } from './configs/init-configs.ts';
 export { ignoredConfigs } from './configs/kafka-only-configs.ts';
 export { isMissingInKafka } from './configs/missing-in-kafka.ts';
 export { brokerConfigDefinition } from './configs/prefixes.ts';
