@@ -267,8 +267,7 @@ export class Broker {
     loader.onImage((applied) => quotas.apply(applied));
     loader.onImage((applied, delta) => replicaManager.apply(applied, delta));
     loader.onImage((applied) => {
-      const limits = readConnectionLimits(configs, applied);
-      for (const server of servers) server.updateLimits(limits);
+      for (const server of servers) server.updateLimits(readConnectionLimits(configs, applied, server.listener.name));
     });
     const changes = new MetadataChangeCounter({ nodeId, isController });
     // Count ISR changes and elections only after this broker has registered. Before that, it replays old changes from the metadata log.

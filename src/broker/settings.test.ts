@@ -9,5 +9,5 @@ test.each([
 ])('max.connections.per.ip.overrides=$overrides sets no limit for the empty address', ({ overrides, limits }) => {
   const configs = new EffectiveConfigs({ nodeId: 1, properties: new Map([['max.connections.per.ip.overrides', overrides]]) });
 
-  expect(Object.fromEntries(readConnectionLimits(configs, emptyImage).maxConnectionsByIp)).toEqual(limits);
+  expect(Object.fromEntries(readConnectionLimits(configs, emptyImage, 'PLAINTEXT').maxConnectionsByIp)).toEqual(limits);
 });

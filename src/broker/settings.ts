@@ -36,7 +36,6 @@ export function readStartupSettings(configs: EffectiveConfigs, memoryBytes: numb
       maxAffordableBytes: memory.largestRequest.maxBytes,
       adviseMemory,
       maxIdleMs: read('connections.max.idle.ms') < 0 ? Number.POSITIVE_INFINITY : read('connections.max.idle.ms'),
-      ...readConnectionLimits(configs, emptyImage),
     },
     requestTimeoutMs: read('request.timeout.ms'),
     raft: {
@@ -68,11 +67,12 @@ export function readStartupSettings(configs: EffectiveConfigs, memoryBytes: numb
   };
 }
 
-/** Limits of client connections, which can be changed while the broker is running. */
-export function readConnectionLimits(configs: EffectiveConfigs, image: MetadataImage): ConnectionLimits {
+/** Limits of the client connections of a listener, which can be changed while the broker is running. */
+export function readConnectionLimits(configs: EffectiveConfigs, image: MetadataImage, listenerName: string): ConnectionLimits {
   const overrides = configs.broker(image, 'max.connections.per.ip.overrides');
   return {
     maxConnections: configs.broker(image, 'max.connections'),
+    maxListenerConnections: configs.ofListener(listenerName, image).own('max.connections') ?? Number.POSITIVE_INFINITY,
     maxConnectionsPerIp: configs.broker(image, 'max.connections.per.ip'),
     maxConnectionsByIp: new Map(
       overrides.map((text) => [text.slice(0, text.lastIndexOf(':')).trim(), Number(text.slice(text.lastIndexOf(':') + 1))]),

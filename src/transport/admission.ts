@@ -94,6 +94,10 @@ export class ListenerPlaces {
     this.options = options;
   }
 
+  get takenCount(): number {
+    return this.#placed.size;
+  }
+
   /** Gives a connection a place, if one is free. @returns the exceeded limit if none is */
   take(admission: Admission, isBroker: boolean): string | undefined {
     const exceeded = isBroker ? undefined : this.options.exceededLimit(this.#placed.size + 1);

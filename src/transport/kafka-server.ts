@@ -41,6 +41,8 @@ export interface KafkaServerOptions {
    */
   readonly allowsPlaintext?: boolean;
   readonly limits?: Partial<ServerLimits>;
+  /** The listeners whose connections count towards the `max.connections` of this one. Default: none. */
+  otherServers?(): readonly KafkaServer[];
   /** Memory for requests and responses, shared by all listeners of a broker. Default: 256 MiB for this server. */
   readonly memory?: MemoryBudget;
   /**
@@ -222,10 +224,14 @@ export class KafkaServer {
     connection.mute(delayMs);
   }
 
-  /** Returns a description of the exceeded connection limit, or undefined if no limit is exceeded. */
-  #exceededLimit(openCount: number): string | undefined {
+  /** Describes the connection limit that this listener would exceed with `count` connections. Returns undefined if it would exceed none. */
+  #exceededLimit(count: number): string | undefined {
     const { connectionLimit = Number.POSITIVE_INFINITY } = this.#options.network;
-    const { maxConnections } = this.#limits;
+    const { maxConnections, maxListenerConnections } = this.#limits;
+    if (count > maxListenerConnections)
+      return `${maxListenerConnections} connections are open, the limit of listener.name.${this.listener.name.toLowerCase()}.max.connections`;
+    const others = this.#options.otherServers?.() ?? [];
+    const openCount = others.reduce((sum, other) => sum + other.#owner.places.takenCount, count);
     if (openCount > maxConnections) return `${maxConnections} connections are open, the limit of max.connections`;
     if (openCount > connectionLimit)
       return `${connectionLimit} connections are open, the limit that the number of open files allows (ulimit -n)`;

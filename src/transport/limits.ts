@@ -28,8 +28,10 @@ export interface ServerLimits {
   readonly maxIdleMs: number;
   /** Maximum time for a client to close its side of a connection after the server. */
   readonly closeTimeoutMs: number;
-  /** max.connections: maximum number of connections of this listener that have logged in, including HTTP. */
+  /** max.connections: maximum number of connections that have logged in, including HTTP and those of other listeners. */
   readonly maxConnections: number;
+  /** listener.name.NAME.max.connections: the same for this listener alone. */
+  readonly maxListenerConnections: number;
   /** max.connections.per.ip: maximum number of open connections per client address, including HTTP. */
   readonly maxConnectionsPerIp: number;
   /** max.connections.per.ip.overrides: other values of `maxConnectionsPerIp`, by address. */
@@ -37,7 +39,7 @@ export interface ServerLimits {
 }
 
 /** The limits that can change while a server runs. */
-export type ConnectionLimits = Pick<ServerLimits, 'maxConnections' | 'maxConnectionsPerIp' | 'maxConnectionsByIp'>;
+export type ConnectionLimits = Pick<ServerLimits, 'maxConnections' | 'maxListenerConnections' | 'maxConnectionsPerIp' | 'maxConnectionsByIp'>;
 
 /** Default limits. If Kafka has the same limit, the default is also the same. */
 export const defaultLimits: ServerLimits = {
@@ -56,6 +58,7 @@ export const defaultLimits: ServerLimits = {
   maxIdleMs: 600_000,
   closeTimeoutMs: 60_000,
   maxConnections: 2_147_483_647,
+  maxListenerConnections: 2_147_483_647,
   maxConnectionsPerIp: 2_147_483_647,
   maxConnectionsByIp: new Map(),
 };

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { EffectiveConfigs } from '#metadata';
-import { memoryDisk, NodeClock, NodeNetwork, silentLogger } from '#platform';
+import { memoryDisk, type Network, NodeClock, NodeNetwork, silentLogger } from '#platform';
+import { FakeClock, FakeNetwork } from '#transport/testing.ts';
 import { openListeners, usedListeners } from './listeners.ts';
 
 const configWith = (settings: Record<string, string>) => ({
@@ -29,6 +30,30 @@ test('a listener applies its own sasl.server.max.receive.size', async () => {
   await server!.close({ graceMs: 0 });
 
   expect(warnings.join()).toContain('more than the maximum of 2000');
+});
+
+test.each([
+  { settings: { 'listener.name.external.max.connections': '2' }, served: { EXTERNAL: 2, OTHER: 5, INTERNAL: 5 } },
+  { settings: { 'max.connections': '4', 'listener.name.external.max.connections': '3' }, served: { EXTERNAL: 3, OTHER: 1, INTERNAL: 4 } },
+])('with $settings, five clients on each listener are served as $served', async ({ settings, served }) => {
+  const moreListeners = ['EXTERNAL', 'OTHER'].map((name, index) => ({ name, port: 9093 + index, hosts: [], advertised: undefined }));
+  const protocols = { 'listener.security.protocol.map': 'INTERNAL:PLAINTEXT,EXTERNAL:PLAINTEXT,OTHER:PLAINTEXT' };
+  const config = { ...configWith({ ...protocols, ...settings } as Record<string, string>), listenerName: 'INTERNAL', port: 9092, moreListeners };
+  const networks = [new FakeNetwork(), new FakeNetwork(), new FakeNetwork()];
+  const network: Network = { listen: (options, accept) => networks[options.port - 9092]!.listen(options, accept), connect: () => expect.unreachable() };
+  const counts: Record<string, number> = {};
+  const options = { network, clock: new FakeClock(), log: silentLogger, disk: memoryDisk(), configs: new EffectiveConfigs(config) };
+  await openListeners(config, {
+    ...options,
+    onRequest: (_frame, { listener: { name } }) => {
+      counts[name] = (counts[name] ?? 0) + 1;
+      return null;
+    },
+  });
+
+  for (const index of [1, 2, 0]) for (let count = 0; count < 5; count++) networks[index]!.accept().receive(Buffer.from('000000080000000000000000', 'hex'));
+
+  expect(counts).toEqual(served);
 });
 
 test('a node that is only a broker also uses the settings of the controller listeners', () => {

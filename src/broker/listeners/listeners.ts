@@ -3,6 +3,7 @@ import { splitList } from '#notation';
 import { KafkaServer, type KafkaServerOptions, type ListenerSecurity } from '#transport';
 import { type BrokerConfig, defaultAdvertisedHost, defaultListenerName, type Endpoint, loopbackHosts } from '../config.ts';
 import { rolesOf } from '../roles.ts';
+import { readConnectionLimits } from '../settings.ts';
 import { identifiesClients, ListenerCertificates, type ListenerCertificatesOptions } from './listener-certificates.ts';
 import { listenerSecurityOf, securityProtocolCode } from './listener-protocol.ts';
 
@@ -67,6 +68,7 @@ type SharedOptions = Omit<KafkaServerOptions, 'hosts' | 'port' | 'listener' | 't
 /** Opens all listeners. If a listener cannot be opened, closes the listeners that are already open, and throws. */
 export async function openListeners(config: BrokerConfig, options: SharedOptions): Promise<KafkaServer[]> {
   const servers: KafkaServer[] = [];
+  const ofBrokers = brokerListenerNames(config);
   const allowsPlaintext = options.configs.broker(emptyImage, 'security.allow.plaintext');
   if (allowsPlaintext)
     options.log.warn({}, 'accepting connections without TLS and without a login. Remove --insecure when all clients use TLS');
@@ -74,8 +76,14 @@ export async function openListeners(config: BrokerConfig, options: SharedOptions
     for (const { name, hosts, port } of listenersOf(config)) {
       const listener = listenerSecurityOf(name, config.properties);
       const tls = await ListenerCertificates.load({ ...options, listener });
-      const limits = { ...options.limits, maxLoginFrameBytes: options.configs.ofListener(name).get('sasl.server.max.receive.size') };
-      servers.push(await KafkaServer.listen({ ...options, limits, hosts, port, listener, tls, allowsPlaintext }));
+      const limits = {
+        ...options.limits,
+        ...readConnectionLimits(options.configs, emptyImage, name),
+        maxLoginFrameBytes: options.configs.ofListener(name).get('sasl.server.max.receive.size'),
+      };
+      // As in Apache Kafka, the clients of other listeners cannot keep anybody out of a listener that brokers use.
+      const otherServers = () => (ofBrokers.includes(name) ? [] : servers.filter((other) => other.listener !== listener));
+      servers.push(await KafkaServer.listen({ ...options, limits, otherServers, hosts, port, listener, tls, allowsPlaintext }));
     }
   } catch (error) {
     for (const server of servers) await server.close({ graceMs: 0 });

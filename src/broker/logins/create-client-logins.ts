@@ -23,11 +23,11 @@ interface Services {
  * @throws KafkaError INVALID_CONFIG
  */
 export function createClientLogins(
-  { clock, disk, random }: Pick<Platform, 'clock' | 'disk' | 'random'>,
+  { clock, disk, settingsDisk = disk, random }: Pick<Platform, 'clock' | 'disk' | 'settingsDisk' | 'random'>,
   { log, configs, servers }: { log: Logger; configs: EffectiveConfigs; servers: readonly { readonly listener: ListenerSecurity }[] },
   { audit, problems, brokers, brokerLogins, catchUpGate, initGate, loader }: Services,
 ): ClientLogins {
-  const common = { clock, disk, log, random: random.fork('logins') };
+  const common = { clock, disk: settingsDisk, log, random: random.fork('logins') };
   // A broker that has not read the users yet must not reject their passwords.
   const credentials = async () => {
     if (!catchUpGate.isOpen && !(await catchUpGate.pass(undefined)))

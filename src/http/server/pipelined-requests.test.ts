@@ -3,8 +3,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { NodeClock, silentLogger } from '#platform';
 import { KafkaError } from '#protocol';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
-import { type HttpSocket, MemoryBudget, type ServerLimits } from '#transport';
-import { startServer } from '#transport/testing-server.ts';
+import { type HttpSocket, KafkaServer, MemoryBudget, type ServerLimits } from '#transport';
+import { FakeClock, FakeNetwork } from '#transport/testing.ts';
 import { FakeBackend } from '../testing.ts';
 import { createHttpListener } from './listener.ts';
 
@@ -33,7 +33,9 @@ async function start(limits: Partial<ServerLimits> = {}) {
   onTestFinished(() => http.close({ graceMs: 0 }));
   await http.inject('/healthz');
   const listener = { name: 'CLIENTS', protocol: 'SASL_PLAINTEXT' } as const;
-  const { network, clock } = await startServer({ listener, memory, limits, onHttp: (socket) => http.handle(socket) });
+  const [network, clock] = [new FakeNetwork(), new FakeClock()];
+  const common = { network, clock, log: silentLogger, hosts: ['127.0.0.1'], port: 9092, listener, memory, limits };
+  await KafkaServer.listen({ ...common, onRequest: () => 'close', onHttp: (socket) => http.handle(socket) });
   /** Connects a client. If it does not read, no write ever ends. A real socket would first fill the buffers of the kernel. */
   const send = (text: string, { reads = true, host = '10.0.0.7' } = {}) => {
     const statuses: number[] = [];

@@ -39,6 +39,8 @@ export interface ListenerConfigs {
   get<Name extends ListenerConfigName>(name: Name): BrokerValues[Name];
   /** @param mechanism a SASL mechanism, whose own value comes first */
   get<Name extends MechanismConfigName>(name: Name, mechanism: string): BrokerValues[Name];
+  /** Whether any level sets a config, even to its default. */
+  isSet(name: MechanismConfigName, mechanism: string): boolean;
   /** The value that is set for this listener itself. Use it for limits that apply in addition to those of the broker. */
   own<Name extends ListenerConfigName>(name: Name): BrokerValues[Name] | undefined;
   /** The trimmed text, for code that also reads the settings of clients. */
@@ -137,6 +139,7 @@ export class EffectiveConfigs {
     ];
     return {
       get: <Value>(name: string, mechanism?: string) => firstValue<Value>(brokerConfigs.get(name)!, all(name, mechanism)),
+      isSet: (name, mechanism) => all(name, mechanism).some(({ source }) => source !== 'default'),
       own: (name) => firstValue(brokerConfigs.get(name)!, own(name)),
       text: (name: string, mechanism?: string) => all(name, mechanism)[0]?.value?.trim(),
     };

@@ -40,7 +40,7 @@ test.each([
     },
     error: 'is not in org.apache.kafka.sasl.oauthbearer.allowed.urls',
   },
-  { settings: signed, error: 'needs sasl.oauthbearer.expected.issuer and sasl.oauthbearer.expected.audience.' },
+  { settings: { ...signed, 'sasl.server.callback.handler.class': 'OAuthBearerValidatorCallbackHandler' }, error: 'needs sasl.oauthbearer.expected.issuer and sasl.oauthbearer.expected.audience.' },
   { settings: { ...signed, ...anyAudience }, error: 'needs sasl.oauthbearer.expected.issuer.' },
   { settings: { ...signed, ...audience, 'sasl.oauthbearer.expected.issuer': ' ' }, error: 'needs sasl.oauthbearer.expected.issuer.' },
   { settings: { ...signed, ...issuer, ...anyIssuer }, error: 'needs sasl.oauthbearer.expected.audience.' },
@@ -60,6 +60,13 @@ test.each([
   { settings: { 'plain.sasl.jaas.config': 'user_alice=secret' }, error: 'not a JAAS configuration' },
 ])('a broker does not start with $settings', ({ settings, error }) => {
   expect(() => read(settings)).toThrow(expect.objectContaining({ errorName: 'INVALID_CONFIG', message: expect.stringContaining(error) }));
+});
+
+test("without Kafka's handler and without any setting for the claims, a listener starts, but warns that it refuses them", () => {
+  const warnings: string[] = [];
+
+  expect(read(signed, warnings).tokens).toMatchObject({ refusesClaims: true });
+  expect(warnings).toEqual([expect.stringContaining('Set sasl.oauthbearer.expected.issuer and sasl.oauthbearer.expected.audience')]);
 });
 
 test('a listener accepts any issuer and audience only on request, and warns', () => {

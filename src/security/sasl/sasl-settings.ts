@@ -17,6 +17,8 @@ export interface TokenSettings {
   readonly expectedIssuer: string | undefined;
   /** Empty if any audience is accepted. */
   readonly expectedAudience: readonly string[];
+  /** Whether tokens must have neither an issuer nor an audience, because the settings name none. */
+  readonly refusesClaims?: true;
   /** Name of the claim that contains the user name. */
   readonly subjectClaim: string;
   readonly clockSkewSeconds: number;
@@ -120,7 +122,15 @@ function readTokenSettings(listener: string, configs: ListenerConfigs, warn: War
     clockSkewSeconds: skewMs === undefined ? setting('sasl.oauthbearer.clock.skew.seconds') : Number(skewMs) / 1000,
     ...(scopes !== undefined && { required: { scopes: scopes.split(/\s+/), claim: option('ScopeClaimName') ?? 'scope' } }),
   };
-  if (settings.keysUrl !== undefined) checkExpectedClaims(listener, settings, configs, warn);
+  if (settings.keysUrl === undefined) return settings;
+  // Kafka checks the claims only in its handler for signed tokens, so it starts with these settings. Tokens that a user signs need no claims.
+  const saysNothing = expectedClaims.every(({ isSet, waiver }) => !isSet(settings) && !configs.isSet(waiver, 'OAUTHBEARER'));
+  if (saysNothing && handler !== 'signed tokens') {
+    const names = expectedClaims.map(({ setting }) => setting).join(' and ');
+    warn(`listener ${listener} refuses all access tokens that have an issuer or an audience. Set ${names}`);
+    return { ...settings, refusesClaims: true };
+  }
+  checkExpectedClaims(listener, settings, configs, warn);
   return settings;
 }
 

@@ -79,6 +79,15 @@ test('a token may have any audience or none if no audience is expected, as in Ka
   expect(await validator.validate(await sign({ aud: undefined }))).toMatchObject({ subject: 'alice' });
 });
 
+test('if the settings name no issuer and no audience, only a token without both is valid', async () => {
+  const { validator } = await createValidator({ expectedIssuer: undefined, expectedAudience: [], refusesClaims: true });
+  const isValid = async (changed: Record<string, unknown>) => (await validator.validate(await sign(changed))) !== undefined;
+
+  const results = [await isValid({ iss: undefined }), await isValid({ aud: undefined }), await isValid({ iss: undefined, aud: undefined })];
+
+  expect(results).toEqual([false, false, true]);
+});
+
 test('a changed key file is read again', async () => {
   const { validator, writeKey } = await createValidator({}, otherKeys.publicKey);
   expect(await validator.validate(await sign())).toBeUndefined();

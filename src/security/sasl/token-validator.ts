@@ -66,7 +66,9 @@ export class TokenValidator {
   }
 
   #readClaims(claims: JWTPayload): ValidToken {
-    const { subjectClaim, required } = this.#settings;
+    const { subjectClaim, required, refusesClaims } = this.#settings;
+    if (refusesClaims && (claims.iss ?? claims.aud) !== undefined)
+      throw new Error('it has an issuer or an audience. Set sasl.oauthbearer.expected.issuer and sasl.oauthbearer.expected.audience');
     const missing = required?.scopes.find((scope) => !scopesOf(claims[required.claim]).includes(scope));
     if (missing !== undefined) throw new Error(`it lacks the scope "${missing}"`);
     const subject = claims[subjectClaim];
