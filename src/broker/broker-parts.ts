@@ -78,7 +78,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
   const settings = readStartupSettings(configs, platform.memoryBytes);
   Identity.check(platform.disk, config.directory, config.nodeId);
   const incarnationId = platform.random.uuid();
-  const memory = new MemoryBudget(settings.memory.requestBytes, platform.clock.scheduler);
+  const memory = new MemoryBudget(settings.memory.requestBytes, platform.clock.scheduler, settings.memory.decompressionBytes);
   const logDirectory = await openLogDirectory(
     { ...platform, log: log.child({ part: 'storage' }) },
     config,

@@ -9,6 +9,7 @@ export { type CommittedPartition, listCommittedOffsets } from './groups/committe
 export { ListenerCertificates } from './listeners/listener-certificates.ts';
 export { RejoinError } from './membership/claim.ts';
 export { recoverCluster } from './membership/recover-cluster.ts';
+export { threadHeapBytesOf } from './memory-limits.ts';
 export type { HandlerResult } from './requests/handler.ts';
 export type { InterceptedRequest, Interceptor } from './requests/interceptor.ts';
 export type { LocalCluster } from './requests/local-cluster.ts';

@@ -1,6 +1,7 @@
 import { type EffectiveConfigs, emptyImage } from '#metadata';
 import { minBrokerMemoryBytes, resolveBrokerMemory } from '#platform';
 import { type InputLimits, maxInputLimits } from '#protocol';
+import { schemaLimits } from '#schemas/model/limits.ts';
 
 const MiB = 1024 * 1024;
 /** Assumed memory if the platform does not report the available memory, as in the simulator. */
@@ -22,16 +23,24 @@ const maxFrameBytes = 100 * MiB;
 const memoryPerFrameByte = 6;
 /** Even the smallest broker accepts this part of the largest request: 5 MiB, and 5,000 list elements. */
 const minRequestScale = 1 / 20;
+/** The JSON of a record may have two million values, of 80 bytes each. */
+const maxThreadHeapBytes = 224 * MiB;
+const minThreadHeapBytes = 24 * MiB;
+/** One batch can get half of this, which is enough for the largest record that HTTP returns: 4 MiB on a small broker. */
+const minDecompressionBytes = { onSmallBroker: 40 * MiB, otherwise: 80 * MiB };
 
 /** The largest request of a client. With 728 MiB or more, only `socket.request.max.bytes` and {@link maxInputLimits} apply. */
 export interface LargestRequest extends InputLimits {
   readonly maxBytes: number;
+  /** Length of a schema with its references. Undefined if only the registry's own limits apply. */
+  readonly maxSchemaLength: number | undefined;
 }
 
 /** Limits for the memory of a broker. The defaults are derived from memory.max.bytes. */
 export interface MemoryLimits {
   /** Memory of one user for requests and responses, including those of the HTTP API. */
   readonly requestBytes: number;
+  readonly decompressionBytes: number;
   readonly largestRequest: LargestRequest;
   /**
    * Size of the cache for the latest record batches, and maximum number of producer states. If there are more, the states of idle producers
@@ -57,8 +66,11 @@ export interface MemoryLimits {
 export function readMemoryLimits(configs: EffectiveConfigs, availableBytes: number | undefined): MemoryLimits {
   const totalBytes = resolveBrokerMemory(configs.broker(emptyImage, 'memory.max.bytes'), availableBytes) ?? assumedMemoryBytes;
   const queuedBytes = configs.broker(emptyImage, 'queued.max.request.bytes');
+  const requestBytes = queuedBytes > 0 ? queuedBytes : Math.max(minRequestBytes, Math.min((totalBytes - idleBytes) / 4, maxRequestBytes));
+  const { onSmallBroker, otherwise } = minDecompressionBytes;
   return {
-    requestBytes: queuedBytes > 0 ? queuedBytes : Math.max(minRequestBytes, Math.min((totalBytes - idleBytes) / 4, maxRequestBytes)),
+    requestBytes,
+    decompressionBytes: Math.max(requestBytes, onSmallBroker, Math.min((totalBytes - idleBytes) / 2, otherwise)),
     largestRequest: largestRequestOf(totalBytes),
     storage: {
       tailCacheBytes: Math.min(totalBytes / 16, maxTailCacheBytes),
@@ -73,12 +85,24 @@ export function readMemoryLimits(configs: EffectiveConfigs, availableBytes: numb
 }
 
 function largestRequestOf(totalBytes: number): LargestRequest {
-  const scale = Math.max(minRequestScale, Math.min((totalBytes - idleBytes) / memoryPerFrameByte / maxFrameBytes, 1));
+  const scale = scaleOf(totalBytes);
   return {
     maxBytes: Math.floor(maxFrameBytes * scale),
     maxElements: Math.floor(maxInputLimits.maxElements * scale),
     maxTextLength: Math.floor(maxInputLimits.maxTextLength * scale),
+    maxSchemaLength: scale < 1 ? Math.floor(schemaLimits.maxLength * scale) : undefined,
   };
+}
+
+/** The heap of the thread that validates, decodes and searches records. Undefined if the broker has enough memory for any record. */
+export function threadHeapBytesOf(totalBytes: number): number | undefined {
+  const scale = scaleOf(totalBytes);
+  return scale < 1 ? Math.max(minThreadHeapBytes, maxThreadHeapBytes * scale) : undefined;
+}
+
+/** The part of each largest size that a broker with this memory can afford. */
+function scaleOf(totalBytes: number): number {
+  return Math.max(minRequestScale, Math.min((totalBytes - idleBytes) / memoryPerFrameByte / maxFrameBytes, 1));
 }
 
 /** Says how much memory lets a broker accept a request of this size. Without a size, it is the memory that lifts all derived limits. */

@@ -55,7 +55,7 @@ export {
   wildcardAddresses,
 } from './network.ts';
 export { NetworkError, SecurityError, securityErrorOf } from './network-errors.ts';
-export { BackgroundThread } from './node/background-thread.ts';
+export { BackgroundThread, isThreadOutOfMemory, limitThreadHeaps } from './node/background-thread.ts';
 export { NodeClock } from './node/clock.ts';
 export { containerMemoryBytes } from './node/container-memory.ts';
 export { inspectDirectoryLock } from './node/directory-lock.ts';
@@ -76,6 +76,7 @@ export { explainTlsError } from './node/tls-error.ts';
 export { clientTlsOptions, isKnownCipher } from './node/tls-options.ts';
 export { TlsServer } from './node/tls-server.ts';
 export { checkCodeCache } from './node/tricks/code-directory.ts';
+export { collectNearLimit } from './node/tricks/collect-near-limit.ts';
 export { checkDirectSockets } from './node/tricks/direct-socket.ts';
 export { earlyFreeing, freeMemory } from './node/tricks/free-memory.ts';
 export { v8Flags } from './node/tricks/heap-flags.ts';

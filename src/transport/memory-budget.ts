@@ -6,8 +6,7 @@ import { UnreadResponses } from './unread-responses.ts';
 /** Requests up to this size are read even if the memory budget is used up, so that small requests always get through. */
 export const smallRequestBytes = 64 * 1024;
 
-/** One batch can get half of it, which is enough for the largest record that HTTP returns. */
-const minDecompressionBytes = 80 * 1024 * 1024;
+const defaultDecompressionBytes = 80 * 1024 * 1024;
 
 /** Enough for about 120 TLS handshakes and logins at the same time. */
 const minUnauthenticatedBytes = 8 * 1024 * 1024;
@@ -44,7 +43,7 @@ export class MemoryBudget {
    * @param userBytes `queued.max.request.bytes`: the memory of one user for Kafka requests, Kafka responses and HTTP together
    * @param scheduler see {@link MemoryAccount}
    */
-  constructor(userBytes: number, scheduler?: Scheduler) {
+  constructor(userBytes: number, scheduler?: Scheduler, decompressionBytes = Math.max(userBytes, defaultDecompressionBytes)) {
     const accountOf = (part: number) => new MemoryAccount(userBytes * part * sharesPerAccount, scheduler);
     this.requests = accountOf(1 / 2);
     this.incomplete = accountOf(1 / 8);
@@ -53,7 +52,7 @@ export class MemoryBudget {
     this.unread = new UnreadResponses(userBytes / 2);
     this.http = accountOf(1 / 4);
     this.unauthenticated = new UnauthenticatedBudget(Math.max(userBytes / 2, minUnauthenticatedBytes));
-    this.decompression = new MemoryAccount(Math.max(userBytes, minDecompressionBytes), scheduler);
+    this.decompression = new MemoryAccount(decompressionBytes, scheduler);
   }
 
   ofUser(user: string): UserMemory {

@@ -5,7 +5,12 @@ import { SchemaService } from './schema-service.ts';
 export function createSchemas(services: BrokerServices): SchemaService {
   const { nodeId, clock, random, log, configs, image, settings, hasBrokerSession, client, loader } = services;
   const common = { nodeId, clock, log, configs, image, hasBrokerSession, client };
-  const schemas = new SchemaService({ ...common, random: random.fork('schemas'), maxBytes: settings.memory.schemaBytes });
+  const schemas = new SchemaService({
+    ...common,
+    random: random.fork('schemas'),
+    maxBytes: settings.memory.schemaBytes,
+    maxLength: settings.memory.largestRequest.maxSchemaLength,
+  });
   loader.onImage(() => schemas.apply());
   return schemas;
 }

@@ -3,6 +3,7 @@ import type { EffectiveConfigs, MetadataImage } from '#metadata';
 import type { Clock, Logger, Random } from '#platform';
 import type { BuiltInRegistry, SchemaCodecs, SchemaRegistry, TopicRegistry } from '#schemas';
 import { contextOfSetting, schemasTopic, topicContextConfig } from '#schemas/model/subjects.ts';
+import { adviseMemory } from '../memory-limits.ts';
 
 export interface SchemaServiceOptions {
   readonly clock: Clock;
@@ -15,6 +16,8 @@ export interface SchemaServiceOptions {
   readonly client: () => Cluster;
   /** Limit for the state of the registry. The parsed schemas may take half as much in addition. */
   readonly maxBytes: number;
+  /** The longest schema, with its references, that the registry may parse. Default: no limit but the registry's own. */
+  readonly maxLength?: number | undefined;
 }
 
 /** The schema registry of a broker, and its cache of parsed schemas. Their code loads on first use. */
@@ -72,7 +75,7 @@ export class SchemaService {
       import('#schemas'),
       import('./schemas-topic.ts'),
     ]);
-    const { clock, random, log, configs, image, client, maxBytes } = this.#options;
+    const { clock, random, log, configs, image, client, maxBytes, maxLength } = this.#options;
     const setting = (name: `schema.registry.${'url' | 'basic.auth.user.info'}`) => configs.broker(image(), name) || undefined;
     const url = setting('schema.registry.url');
     const registry = new TopicRegistry({
@@ -82,6 +85,7 @@ export class SchemaService {
       logger: log.child({ part: 'schemas' }),
       parse: parseSchema,
       maxBytes,
+      smallBroker: maxLength === undefined ? undefined : { maxLength, advice: adviseMemory() },
       hasExternalRegistry: url !== undefined,
     });
     this.#registry = registry;

@@ -1,13 +1,15 @@
 import { hostname } from 'node:os';
-import { Broker, type BucketOptions, RejoinError, rolesOf } from '#broker';
+import { Broker, type BucketOptions, RejoinError, rolesOf, threadHeapBytesOf } from '#broker';
 import { BucketError } from '#bucket';
 import type { BrokerCertificateFiles } from '#certificates';
 import { expectBrokers, expectsCluster, reportHealth, runsInImage, saveBrokerAddress } from '#container/status.ts';
 import { createHttpListener } from '#http';
 import type { Description } from '#init';
+import { readConfig } from '#metadata';
 import { saveSettings } from '#migrate/graduate/saved-settings.ts';
 import {
   background,
+  collectNearLimit,
   createLeveledLogger,
   DiskError,
   formatAddress,
@@ -15,12 +17,14 @@ import {
   isError,
   type Logger,
   limitHeapGrowth,
+  limitThreadHeaps,
   memoryDisk,
   NetworkError,
   nodePlatform,
   type Platform,
   pinoLogger,
   releaseIdleMemory,
+  resolveBrokerMemory,
   returnFreeMemory,
   returnLargeBuffers,
   stderrAuditOutput,
@@ -81,6 +85,10 @@ export async function runBroker(
   releaseIdleMemory();
   returnFreeMemory();
   returnLargeBuffers();
+  const memoryBytes = resolveBrokerMemory(readConfig('broker', settings.properties, 'memory.max.bytes'), platform.memoryBytes)!;
+  collectNearLimit(memoryBytes);
+  const threadBytes = threadHeapBytesOf(memoryBytes);
+  if (threadBytes !== undefined) limitThreadHeaps(threadBytes);
   const unhandled = Promise.withResolvers<never>();
   const onRejection = createRejectionListener(logger, unhandled.reject);
   process.on('unhandledRejection', onRejection);

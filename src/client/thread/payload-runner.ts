@@ -1,5 +1,6 @@
 import { type DecodedPart, jsonOfPart } from '#notation';
 import type { Clock } from '#platform';
+import { KafkaError } from '#protocol';
 import { PayloadError, PayloadLimitError } from '#schemas/model/errors.ts';
 import type { SchemaText } from '#schemas/model/format.ts';
 import { interrupted, tryBriefly } from '#schemas/model/payload-work.ts';
@@ -76,7 +77,9 @@ export class SharingRunner implements PayloadRunner {
       const work = copy === undefined ? task : { ...task, payload: copy as Buffer };
       return { task: { schema: text && toSentSchema(text), work }, transferred: copy === undefined ? [] : [copy.buffer] };
     };
-    const outcome = await runInRecordThread('payload', { user: this.#user, bytes: sizeOf(task), create });
+    const outcome = await runInRecordThread('payload', { user: this.#user, bytes: sizeOf(task), create }).catch((error: unknown) => {
+      throw error instanceof KafkaError && error.errorName === 'MESSAGE_TOO_LARGE' ? new PayloadLimitError('', error.message) : error;
+    });
     this.#onThreadTime(outcome.busyMs);
     if (!('result' in outcome)) throw new (outcome.isLimit ? PayloadLimitError : PayloadError)(outcome.field, outcome.reason);
     const { result } = outcome;

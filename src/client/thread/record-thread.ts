@@ -1,5 +1,5 @@
 /** The thread for long work on records. All brokers of a process share it, and their users take turns. */
-import { BackgroundThread, ignoreError, Semaphore } from '#platform';
+import { BackgroundThread, ignoreError, isThreadOutOfMemory, Semaphore } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ThreadMessage, ThreadOutcome, ThreadTasks } from './thread-tasks.ts';
 
@@ -30,7 +30,7 @@ export interface ThreadRequest<Kind extends keyof ThreadTasks> {
   create(): { readonly task: ThreadTasks[Kind]['task']; readonly transferred: readonly ArrayBuffer[] };
 }
 
-/** Runs a task after the earlier ones of its user, and at most one of each other user. @throws KafkaError THROTTLING_QUOTA_EXCEEDED */
+/** Runs a task after the earlier ones of its user, and at most one of each other user. @throws KafkaError THROTTLING_QUOTA_EXCEEDED, MESSAGE_TOO_LARGE */
 export async function runInRecordThread<Kind extends keyof ThreadTasks>(kind: Kind, request: ThreadRequest<Kind>) {
   const { user, create } = request;
   const bytes = bytesOfEmptyTask + request.bytes;
@@ -46,6 +46,9 @@ export async function runInRecordThread<Kind extends keyof ThreadTasks>(kind: Ki
   };
   try {
     return await queue.order.run(() => turn.run(send));
+  } catch (error) {
+    if (!isThreadOutOfMemory(error)) throw error;
+    throw new KafkaError('MESSAGE_TOO_LARGE', 'the record needs more memory than this broker has for it; raise memory.max.bytes');
   } finally {
     if ((queue.bytes -= bytes) === 0) queues.delete(user);
   }

@@ -1,9 +1,10 @@
 /** A parsed schema cannot move to another thread. So each task has its text, and the thread parses it once. */
+import { getHeapStatistics } from 'node:v8';
 import { finishSteps } from '#platform/steps.ts';
 import type { ParsedSchema, SchemaText } from '#schemas/model/format.ts';
 
-/** Total length of the schemas that stay parsed between tasks. */
-const maxParsedLength = 4_000_000;
+/** Total length of the schemas that stay parsed between tasks. A character takes up to 50 bytes, so they fit a quarter of the heap. */
+const maxParsedLength = Math.min(4_000_000, getHeapStatistics().heap_size_limit / 200);
 
 export interface SentSchema {
   readonly text: SchemaText;
@@ -26,7 +27,7 @@ export function toSentSchema(text: SchemaText): SentSchema {
 export async function parseOnce({ text, serial }: SentSchema): Promise<ParsedSchema> {
   if (!parsedSchemas.has(serial)) {
     const { parseSchema } = await import('#schemas/formats.ts');
-    if (parsedLength > maxParsedLength) {
+    if (parsedLength + textLengthOf(text) > maxParsedLength) {
       parsedSchemas.clear();
       parsedLength = 0;
     }

@@ -1,8 +1,21 @@
 import { Worker } from 'node:worker_threads';
+import { setV8Flag } from './tricks/heap-flags.ts';
 import { clearTimeout, setTimeout } from './tricks/real-timers.ts';
 
 /** A thread without tasks ends after this time. */
 const idleMs = 30_000;
+
+let maxHeapMegabytes: number | undefined;
+
+/** Limits the heap of each later thread. By default, it may grow as large as that of the main thread. Only for a process of our own. */
+export function limitThreadHeaps(bytes: number): void {
+  maxHeapMegabytes = Math.floor(bytes / 2 ** 20);
+}
+
+/** Whether a task has failed because its thread has reached the limit of its heap. */
+export function isThreadOutOfMemory(error: unknown): boolean {
+  return (error as { code?: string } | undefined)?.code === 'ERR_WORKER_OUT_OF_MEMORY';
+}
 
 interface RunningThread<Result> {
   readonly worker: Worker;
@@ -55,9 +68,12 @@ export class BackgroundThread<Task, Result> {
   }
 
   #launch(): RunningThread<Result> {
+    // This flag would override the limit of the thread. The main thread has read it at its start.
+    if (maxHeapMegabytes !== undefined) setV8Flag('max-old-space-size', 0);
+    const resourceLimits = maxHeapMegabytes === undefined ? {} : { maxOldGenerationSizeMb: maxHeapMegabytes };
     // The options of this process may load other modules first, such as a test runner.
     // Pass the environment, because Jest gives each test file its own copy.
-    const worker = new Worker(this.#program, { eval: typeof this.#program === 'string', execArgv: [], env: process.env });
+    const worker = new Worker(this.#program, { eval: typeof this.#program === 'string', execArgv: [], env: process.env, resourceLimits });
     const running: RunningThread<Result> = { worker, tasks: [], idleTimer: undefined };
     let failure = new Error('the background thread was stopped');
     worker.on('message', (result: Result) => {

@@ -22,7 +22,7 @@ const maxListedVersions = 100;
 const defaultMaxBytes = 32 * 1024 * 1024;
 /** Estimated memory of an entry, and of a character of a schema with its parsed form. */
 const entryBytes = 1024;
-const bytesPerCharacter = 12;
+const bytesPerCharacter = { AVRO: 12, JSON: 30, PROTOBUF: 40 };
 
 /** A registered schema that can validate, decode and encode payloads. */
 export interface Codec {
@@ -211,7 +211,7 @@ export class SchemaCodecs {
 
   /** Counts the memory of an entry, and evicts others. A used entry gets a second chance, so that a flood of unknown ids does not evict it. */
   #resize(resized: Entry): void {
-    const bytes = entryBytes + bytesPerCharacter * (resized.key.length + lengthOf(resized.codec));
+    const bytes = entryBytes + bytesPerCharacter[resized.codec?.text.type ?? 'AVRO'] * (resized.key.length + lengthOf(resized.codec));
     this.#bytes += bytes - resized.bytes;
     resized.bytes = bytes;
     for (const entry of this.#entries.values()) {

@@ -10,30 +10,49 @@ const maxSmallLength = 32_000;
 const maxWaitingQueries = 1_000;
 
 /** Ends a query. It is no RegistryError, because queries take those for a mistake in the schema that they parse. */
-class Overload extends Error {}
+class Overload extends Error {
+  errorName: 'OPERATION_TIMEOUT' | 'SCHEMA_TOO_LARGE' = 'OPERATION_TIMEOUT';
+}
+
+/** The limit of a broker with little memory. It also parses fewer schemas at a time. */
+export interface SmallBroker {
+  /** Length of a schema with its references. */
+  readonly maxLength: number;
+  /** Says which setting to raise. */
+  readonly advice: string;
+}
 
 /**
- * Runs queries, and limits how many of them hold parsed schemas. These need ten times the memory of their text, and a short request can
+ * Runs queries, and limits how many of them hold parsed schemas. These need up to 50 times the memory of their text, and a short request can
  * name a large one. Large schemas have their own queue, so that small ones do not wait for them.
  */
 export class QueryRunner {
   readonly #clock: Clock;
   readonly #parse: Core['parse'];
-  readonly #small = new Semaphore(8);
-  readonly #large = new Semaphore(2);
+  readonly #smallBroker: SmallBroker | undefined;
+  readonly #small: Semaphore;
+  readonly #large: Semaphore;
 
-  constructor(clock: Clock, parse: Core['parse']) {
+  constructor(clock: Clock, parse: Core['parse'], smallBroker?: SmallBroker) {
     this.#clock = clock;
     this.#parse = parse;
+    this.#smallBroker = smallBroker;
+    this.#small = new Semaphore(smallBroker === undefined ? 8 : 2);
+    this.#large = new Semaphore(smallBroker === undefined ? 2 : 1);
   }
 
-  /** @throws RegistryError OPERATION_TIMEOUT if the query takes too long, or too many are waiting */
+  /** @throws RegistryError OPERATION_TIMEOUT if the query takes too long, or too many are waiting; SCHEMA_TOO_LARGE */
   async run<Result>(query: Query<Result>, state: RegistryState): Promise<Result> {
     const [clock, parseNow, small, large] = [this.#clock, this.#parse, this.#small, this.#large];
     const deadline = clock.monotonic() + maxRunMs;
+    const smallBroker = this.#smallBroker;
     let held: Semaphore | undefined;
     const parse: Core['parse'] = function* (text, options) {
       const length = text.references.reduce((sum, { schema }) => sum + schema.length, text.schema.length);
+      if (smallBroker !== undefined && length > smallBroker.maxLength) {
+        const limit = `A schema has ${length} characters with its references, but the memory of this broker allows only ${smallBroker.maxLength}`;
+        throw Object.assign(new Overload(`${limit}. To use it, ${smallBroker.advice}.`), { errorName: 'SCHEMA_TOO_LARGE' });
+      }
       const queue = held === large || length > maxSmallLength ? large : small;
       if (queue !== held) {
         if (queue.waitingCount >= maxWaitingQueries) throw new Overload('Too many requests are waiting to parse a schema. Retry later.');
@@ -50,7 +69,7 @@ export class QueryRunner {
     try {
       return await clock.scheduler.run(query({ state, parse }));
     } catch (error) {
-      throw error instanceof Overload ? new RegistryError('OPERATION_TIMEOUT', error.message) : error;
+      throw error instanceof Overload ? new RegistryError(error.errorName, error.message) : error;
     } finally {
       held?.release();
     }

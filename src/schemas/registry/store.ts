@@ -16,7 +16,7 @@ import { RegistryError } from '../model/errors.ts';
 import type { RegistryOptions } from '../model/registry.ts';
 import { schemasTopic } from '../model/subjects.ts';
 import type { Change, Core, Decision, Query } from './decision.ts';
-import { QueryRunner } from './query-runner.ts';
+import { QueryRunner, type SmallBroker } from './query-runner.ts';
 import { decodeRecord, encodeRecord } from './records.ts';
 import type { SchemaLog, SchemaLogReader, StoredRecord } from './schema-log.ts';
 import { RegistryState } from './state.ts';
@@ -44,6 +44,7 @@ export interface StoreOptions {
   readonly parse: Core['parse'];
   /** Limit for the estimated memory of the state. */
   readonly maxBytes: number;
+  readonly smallBroker?: SmallBroker | undefined;
   /** Whether `schema.registry.url` is set. */
   readonly hasExternalRegistry: boolean;
 }
@@ -89,8 +90,8 @@ export class RegistryStore {
 
   constructor(options: StoreOptions) {
     this.#options = options;
-    this.#reader = new QueryRunner(options.clock, options.parse);
-    this.#decider = new QueryRunner(options.clock, options.parse);
+    this.#reader = new QueryRunner(options.clock, options.parse, options.smallBroker);
+    this.#decider = new QueryRunner(options.clock, options.parse, options.smallBroker);
   }
 
   onInvalidation(listener: () => void): void {

@@ -1,16 +1,15 @@
 import type { SeededRandom } from '#platform';
 import { bombTimestamp } from './bombs.ts';
+import { crowdThatWaits, crowdWithoutLogin } from './crowds.ts';
 import { longName, nameLengths, pick, repeated, special } from './hostile-values.ts';
-import { generateHugeHttpRequest, generateValidHttpRequest, type HttpContent } from './http-requests.ts';
+import { generateHugeHttpRequest, generateValidHttpRequest } from './http-requests.ts';
 import { type HttpRoute, httpRoutes } from './http-routes.ts';
 import { codecs, generateHugeList, generateLongNames } from './kafka-requests.ts';
-import { bombShapes, type CommonRequest, type KafkaRequest, type Value } from './request.ts';
+import { bombShapes, type Step, type Value } from './request.ts';
 import { tourRoutes } from './route-tour.ts';
 import { useHostileSchema } from './schema-attack.ts';
 import { fuzzGroups, wideTopic } from './users.ts';
 
-/** One request of an attack. It can override the sender and the delivery. */
-type Step = (Omit<KafkaRequest, keyof CommonRequest> | HttpContent) & Partial<CommonRequest>;
 /** Returns requests that try to use much CPU time or memory. @param number makes the names of its topics and groups unique */
 type Attack = (random: SeededRandom, number: number) => Step[];
 
@@ -34,6 +33,8 @@ export const attacks: readonly { readonly share: number; readonly attack: Attack
   { share: 4, attack: joinWithLargeTopology },
   { share: 2, attack: staySilent },
   { share: 4, attack: tourAsOneUser },
+  { share: 8, attack: crowdWithoutLogin },
+  { share: 8, attack: crowdThatWaits },
 ];
 
 function namesTopic({ path, query }: HttpRoute): boolean {

@@ -2,7 +2,7 @@ import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 import type { BrokerProcesses } from '../../support/broker-processes.ts';
 import { peakResidentMegabytes, residentMegabytes } from '../../support/memory.ts';
 import type { LongTick } from './event-loop-monitor.ts';
-import { limitMegabytes, type MemoryCgroup } from './memory-limit.ts';
+import type { MemoryCgroup } from './memory-limit.ts';
 
 const readBytes = 1_000_000;
 const longTickStart = '{"longTick":';
@@ -19,6 +19,7 @@ export interface BrokerNews {
 export class BrokerWatch {
   readonly #cluster: BrokerProcesses;
   readonly #cgroups: ReadonlyMap<number, MemoryCgroup | undefined>;
+  readonly #limitMegabytes: number;
   /** Bytes of each broker's log that have been read. */
   readonly #positions = new Map<number, number>();
   readonly #incompleteLines = new Map<number, string>();
@@ -26,7 +27,8 @@ export class BrokerWatch {
   /** Highest resident memory of a broker so far. */
   highestMegabytes = 0;
 
-  constructor(cluster: BrokerProcesses, cgroups: ReadonlyMap<number, MemoryCgroup | undefined>) {
+  constructor(cluster: BrokerProcesses, cgroups: ReadonlyMap<number, MemoryCgroup | undefined>, limitMegabytes: number) {
+    this.#limitMegabytes = limitMegabytes;
     this.#cluster = cluster;
     this.#cgroups = cgroups;
   }
@@ -46,7 +48,7 @@ export class BrokerWatch {
   }
 
   #findFatalProblem(id: number, errors: readonly string[]): string | undefined {
-    const cgroup = this.#cgroups.get(id);
+    const [cgroup, limitMegabytes] = [this.#cgroups.get(id), this.#limitMegabytes];
     if (!this.#cluster.isRunning(id))
       return cgroup?.hasKilled
         ? `broker ${id} was killed at the memory limit of ${limitMegabytes} MiB`

@@ -23,8 +23,10 @@ export interface LongTick {
 if (isMainThread) {
   // The number of measurements. The watchdog finds ticks that never end, which this thread cannot log.
   const measurements = new Int32Array(new SharedArrayBuffer(4));
-  new Worker(new URL('./event-loop-watchdog.ts', import.meta.url), { workerData: measurements, execArgv: [] }).unref();
   const profiler = process.env['FUZZ_PROFILE'] === 'true' ? startProfiler() : undefined;
+  // Its thread would take 10 MiB of the broker's memory. Without it, the waits of the bystanders show such a tick.
+  if (profiler !== undefined)
+    new Worker(new URL('./event-loop-watchdog.ts', import.meta.url), { workerData: measurements, execArgv: [] }).unref();
   let last = measure();
   setInterval(() => {
     // A timer runs once per tick, so the CPU time since its last run belongs to at most one long tick.

@@ -1,21 +1,23 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '#platform';
+import { TestAuthority } from '#platform/testing.ts';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { freePorts } from '../../support/ports.ts';
 import { BackgroundLoad } from './background-load.ts';
 import type { BrokerProgram } from './broker-program.ts';
 import { BrokerWatch } from './broker-watch.ts';
+import { Bystanders } from './bystanders.ts';
 import type { LongTick } from './event-loop-monitor.ts';
 import { KnownValues } from './known-values.ts';
-import { limitBytes, limitMegabytes, MemoryCgroup } from './memory-limit.ts';
+import { MemoryCgroup } from './memory-limit.ts';
 import { describeRequest, type FuzzRequest, nameOf } from './request.ts';
 import { isHeavy, RequestHistory } from './request-history.ts';
 import { resetCluster } from './reset-cluster.ts';
 import { tourRoutes } from './route-tour.ts';
 import { startSchemaRegistry } from './schema-registry.ts';
 import { type Outcome, RequestSender } from './send-request.ts';
-import { listenerEnvironment } from './users.ts';
+import { bystander, listenerEnvironment } from './users.ts';
 
 /** A broker bug that requests have triggered, for example a crash, a lost record or a missing response. */
 export interface Failure {
@@ -32,6 +34,10 @@ export interface Failure {
 export interface FuzzClusterOptions {
   readonly program: BrokerProgram;
   readonly seed: number;
+  /** The memory of each broker, in MiB. */
+  readonly limitMegabytes: number;
+  /** How long a well-behaved client may wait. */
+  readonly maxWaitMs: number;
   /** The CPU time that one tick of a broker's event loop may use. */
   readonly maxTickMs: number;
   /** True to find the busiest functions of long ticks. The profiler needs memory. */
@@ -48,7 +54,6 @@ const brokerCount = 3;
 const concurrentRequests = 8;
 /** Users may create any number of groups, transactional ids and producers, as in Apache Kafka. These settings let them expire during a run. */
 const settings = {
-  'memory.max.bytes': limitBytes,
   'log.cleaner.backoff.ms': 500,
   'offsets.topic.num.partitions': 6,
   'transaction.state.log.num.partitions': 6,
@@ -59,9 +64,11 @@ const settings = {
   'transaction.remove.expired.transaction.cleanup.interval.ms': 10_000,
 };
 const wrongBrokerErrors = new Set(['NOT_LEADER_OR_FOLLOWER', 'NOT_COORDINATOR', 'NOT_CONTROLLER']);
-/** Topics of the background load and of the health check. Generated requests never contain their names. */
+/** Topics of the background load, the health check and the bystanders. Generated requests never contain their names. */
 const loadTopic = 'load-7c41e9';
 const probeTopic = 'probe-7c41e9';
+const bystanderTopic = 'bystander-7c41e9';
+const ownTopics = [loadTopic, probeTopic, bystanderTopic];
 const loadPartitions = 3;
 /** Timeout for the cluster to recover after requests. They may cause elections, for example by moving partitions. */
 const recoveryTimeoutMs = 40_000;
@@ -78,6 +85,7 @@ export class FuzzCluster {
   readonly #loginPorts: readonly number[];
   readonly #cgroups: ReadonlyMap<number, MemoryCgroup | undefined>;
   readonly #history = new RequestHistory();
+  #bystanders: Bystanders | undefined;
   #isBroken = false;
   #isAborted = false;
   /** The tick with the most CPU time so far, and the request that most likely caused it. */
@@ -93,23 +101,26 @@ export class FuzzCluster {
     this.#options = options;
     this.#loginPorts = options.loginPorts;
     this.#cgroups = options.cgroups;
-    this.#watch = new BrokerWatch(cluster, options.cgroups);
-    this.#sender = new RequestSender(new KnownValues([loadTopic, probeTopic]));
+    this.#watch = new BrokerWatch(cluster, options.cgroups, options.limitMegabytes);
+    this.#sender = new RequestSender(new KnownValues(ownTopics));
     this.#load = new BackgroundLoad(cluster, { topic: loadTopic, partitions: loadPartitions, random: new SeededRandom(options.seed) });
   }
 
   static async start(options: FuzzClusterOptions): Promise<FuzzCluster> {
     const externalRegistry = { KAFKA_SCHEMA_REGISTRY_URL: await startSchemaRegistry() };
     const loginPorts = await freePorts(brokerCount);
-    const cgroups = new Map(loginPorts.map((port, index) => [index + 1, MemoryCgroup.create(`fuzz-${process.pid}-${port}`)]));
+    const limitBytes = options.limitMegabytes * 2 ** 20;
+    const authority = await TestAuthority.create();
+    const certificate = await authority.issue('CN=broker');
+    const cgroups = new Map(loginPorts.map((port, index) => [index + 1, MemoryCgroup.create(`fuzz-${process.pid}-${port}`, limitBytes)]));
     const cluster: BrokerProcesses = await BrokerProcesses.prepare(brokerCount, {
-      args: Object.entries(settings).map(([name, value]) => `--config=${name}=${value}`),
+      args: Object.entries({ ...settings, 'memory.max.bytes': limitBytes }).map(([name, value]) => `--config=${name}=${value}`),
       program: options.program.mainFile,
       logsToFiles: true,
       launch: (id) => ({
         nodeArgs: ['--import', options.program.monitor],
         env: {
-          ...listenerEnvironment(cluster.port(id), loginPorts[id - 1]!),
+          ...listenerEnvironment(cluster.port(id), loginPorts[id - 1]!, certificate),
           FUZZ_PROFILE: String(options.isProfiled),
           ...(id === brokerCount && externalRegistry),
         },
@@ -120,7 +131,7 @@ export class FuzzCluster {
     for (const id of cluster.ids) cluster.startBroker(id);
     await cluster.waitUntilReady(cluster.ids, 120_000, (health) => health.votes);
     const client = new KafkaClient(cluster.bootstrap);
-    for (const topic of [loadTopic, probeTopic]) {
+    for (const topic of ownTopics) {
       let error = await client.createTopic(topic, loadPartitions);
       // On a busy machine the controller can change, and the topic may or may not have been created.
       if (error === 'REQUEST_TIMED_OUT') error = await client.createTopic(topic, loadPartitions);
@@ -128,6 +139,7 @@ export class FuzzCluster {
     }
     const started = new FuzzCluster(cluster, client, { ...options, loginPorts, cgroups });
     await started.#warmUp();
+    started.#bystanders = await Bystanders.start({ ports: loginPorts, ca: authority.cert, ...bystander, name: bystanderTopic });
     return started;
   }
 
@@ -138,6 +150,10 @@ export class FuzzCluster {
 
   get acknowledged(): number {
     return this.#load.acknowledged;
+  }
+
+  get longestWaits(): Readonly<Record<string, number>> {
+    return this.#bystanders?.longestWaits ?? {};
   }
 
   get highestMegabytes(): number {
@@ -183,6 +199,7 @@ export class FuzzCluster {
   /** Stops the load and the brokers. @returns the records that are lost, duplicated or reordered */
   async stop(options: { keep: boolean }): Promise<Failure[]> {
     this.#sender.close();
+    await this.#bystanders?.stop();
     const problems = await this.#load.stop(!this.#isBroken && !this.#isAborted);
     this.#client.close();
     await this.#cluster.stop(options).catch(() => {}); // A broker that exited is already a failure.
@@ -235,7 +252,7 @@ export class FuzzCluster {
   }
 
   #reset(): Promise<void> {
-    return resetCluster(this.#cluster.url(1), [loadTopic, probeTopic]);
+    return resetCluster(this.#cluster.url(1), ownTopics);
   }
 
   #check(): Failure[] {
@@ -247,7 +264,9 @@ export class FuzzCluster {
         ...longTicks.flatMap((tick) => this.#checkTick(broker, tick)),
         ...problems.map((problem) => ({ ...problem, ...this.#history.findSuspects(Date.now() - 100, Date.now()) })),
       ]);
-    if (this.highestMegabytes > Math.max(megabytesBefore, 0.8 * limitMegabytes))
+    for (const what of this.#bystanders?.takeProblems(this.#options.maxWaitMs) ?? [])
+      found.push({ what, isFatal: false, ...this.#history.findSuspects(Date.now() - this.#options.maxWaitMs, Date.now()) });
+    if (this.highestMegabytes > Math.max(megabytesBefore, 0.8 * this.#options.limitMegabytes))
       this.#printWarning(`Peak of ${Math.round(this.highestMegabytes)} MiB`, this.#history.findSuspects(Date.now(), Date.now()).culprit);
     this.#isBroken ||= found.some(({ isFatal }) => isFatal);
     // The fuzzer need not wait for the responses of a broken cluster.

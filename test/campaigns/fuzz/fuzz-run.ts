@@ -5,7 +5,6 @@ import { saveFailure, signatureOf } from './failures.ts';
 import { type Failure, FuzzCluster } from './fuzz-cluster.ts';
 import { generateRequests } from './generate-request.ts';
 import { httpRoutes, nameOfRoute } from './http-routes.ts';
-import { limitMegabytes } from './memory-limit.ts';
 import { describeRequest, type FuzzRequest, nameOf } from './request.ts';
 import type { Outcome } from './send-request.ts';
 import { shrinkRequests } from './shrink-requests.ts';
@@ -25,6 +24,8 @@ export interface FuzzOptions {
   readonly shrinkMinutes: number;
   /** Sends only the attacks with a request whose description matches. */
   readonly only: RegExp | undefined;
+  readonly limitMegabytes: number;
+  readonly maxWaitMs: number;
   readonly maxTickMs: number;
   readonly isProfiled: boolean;
   /** Directory for replay files. */
@@ -53,6 +54,7 @@ export class FuzzRun {
   #acknowledged = 0;
   #highestMegabytes = 0;
   #worstTick: FuzzCluster['worstTick'] = { cpuMs: 0, culprit: undefined };
+  readonly #longestWaits = new Map<string, number>();
   #hasCgroups = false;
   #isAborted = false;
 
@@ -62,6 +64,10 @@ export class FuzzRun {
 
   get failureCount(): number {
     return this.#failures.size;
+  }
+
+  get sentCount(): number {
+    return this.#sentCount;
   }
 
   abort(): void {
@@ -118,6 +124,8 @@ export class FuzzRun {
     if (isBroken) print(`The logs of the brokers are in ${cluster.directory}`);
     this.#acknowledged += cluster.acknowledged;
     this.#highestMegabytes = Math.max(this.#highestMegabytes, cluster.highestMegabytes);
+    for (const [name, waitMs] of Object.entries(cluster.longestWaits))
+      this.#longestWaits.set(name, Math.max(waitMs, this.#longestWaits.get(name) ?? 0));
     if (cluster.worstTick.cpuMs > this.#worstTick.cpuMs) this.#worstTick = cluster.worstTick;
     return next;
   }
@@ -143,6 +151,10 @@ export class FuzzRun {
 
   #report(failure: Failure, sent: readonly FuzzRequest[]): void {
     const signature = signatureOf(failure);
+    if (this.#failures.has(signature) && failure.isFatal)
+      this.#options.print(
+        `FAILURE again: ${failure.what.slice(0, 200)}\n  ${failure.culprit ? describeRequest(failure.culprit).slice(0, maxDescriptionLength) : ''}`,
+      );
     if (this.#isAborted || this.#failures.has(signature)) return;
     const { directory, seed, print } = this.#options;
     const path = join(directory, `failure-${this.#failures.size + 1}.json`);
@@ -200,12 +212,13 @@ export class FuzzRun {
       `${this.#sentCount} requests; ${this.#acknowledged} records acknowledged to the background load`,
       ...neverSucceeded,
       `Worst tick: ${cpuMs === 0 ? 'below 50' : cpuMs} ms of CPU time, limit ${this.#options.maxTickMs} ms${culprit ? `; ${describeRequest(culprit).slice(0, 200)}` : ''}`,
+      `Longest waits of well-behaved clients: ${Array.from(this.#longestWaits, ([name, waitMs]) => `${name} ${waitMs} ms`).join(', ')}; limit ${this.#options.maxWaitMs} ms`,
       `Peak resident memory of a broker: ${Math.round(this.#highestMegabytes)} MiB, limit ${this.#describeLimit()}`,
     ].join('\n');
   }
 
   #describeLimit(): string {
-    return `${limitMegabytes} MiB (${this.#hasCgroups ? 'cgroup and memory.max.bytes' : 'memory.max.bytes and peak RSS; cannot create a cgroup'})`;
+    return `${this.#options.limitMegabytes} MiB (${this.#hasCgroups ? 'cgroup and memory.max.bytes' : 'memory.max.bytes and peak RSS; cannot create a cgroup'})`;
   }
 }
 

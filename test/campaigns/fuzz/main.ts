@@ -8,10 +8,12 @@ import { FuzzCluster } from './fuzz-cluster.ts';
 import { FuzzRun } from './fuzz-run.ts';
 import { describeRequest } from './request.ts';
 
-const usage = `usage: npm run campaign fuzz -- [--minutes 10] [--seed N] [--from N] [--only REGEX] [--shrink-minutes 2] [--profile]
+const usage = `usage: npm run campaign fuzz -- [--minutes 10] [--megabytes 192] [--seed N] [--from N] [--only REGEX] [--shrink-minutes 2] [--profile]
        npm run campaign fuzz -- --replay FILE [--profile]
 Sends hostile requests to a cluster of three brokers under load, and reports what no client may be able to cause.
   --minutes N          how long to send requests (10)
+  --megabytes N        memory of each broker, in MiB (192)
+  --max-wait-ms N      how long the well-behaved clients may wait (5000)
   --seed N             seed of the requests; a run prints its seed
   --from N             number of the first request (0)
   --only REGEX         send only requests whose description matches, such as "nobody.*Fetch"
@@ -24,6 +26,8 @@ const { values } = parseArgs({
   options: {
     minutes: { type: 'string', default: '10' },
     seed: { type: 'string', default: String(Math.floor(Math.random() * 1_000_000)) },
+    megabytes: { type: 'string', default: '192' },
+    'max-wait-ms': { type: 'string', default: '5000' },
     from: { type: 'string', default: '0' },
     'shrink-minutes': { type: 'string', default: '2' },
     'max-tick-ms': { type: 'string', default: '250' },
@@ -37,17 +41,29 @@ const minutes = Number(values.minutes);
 const seed = Number(values.seed);
 const from = Number(values.from);
 const shrinkMinutes = Number(values['shrink-minutes']);
-const maxTickMs = Number(values['max-tick-ms']);
+const limits = {
+  maxTickMs: Number(values['max-tick-ms']),
+  limitMegabytes: Number(values.megabytes),
+  maxWaitMs: Number(values['max-wait-ms']),
+};
 
 if (values.help) console.log(usage);
 else if (values.replay !== undefined) process.exit(await replay(values.replay));
-else if (!(minutes > 0) || !(maxTickMs > 0) || !(shrinkMinutes >= 0) || !Number.isSafeInteger(seed) || !Number.isSafeInteger(from)) {
+else if (
+  !(minutes > 0) ||
+  !Object.values(limits).every((limit) => limit > 0) ||
+  !(shrinkMinutes >= 0) ||
+  !Number.isSafeInteger(seed) ||
+  !Number.isSafeInteger(from)
+) {
   console.error(usage);
   process.exitCode = 2;
 } else process.exit(await fuzz());
 
 async function fuzz(): Promise<number> {
-  console.log(`npm run campaign fuzz -- --minutes ${minutes} --seed ${seed}${from === 0 ? '' : ` --from ${from}`}`);
+  console.log(
+    `npm run campaign fuzz -- --minutes ${minutes} --megabytes ${limits.limitMegabytes} --seed ${seed}${from === 0 ? '' : ` --from ${from}`}`,
+  );
   const directory = mkdtempSync(join(tmpdir(), 'fuzz-'));
   const only = values.only === undefined ? undefined : new RegExp(values.only);
   const run = new FuzzRun({
@@ -57,7 +73,7 @@ async function fuzz(): Promise<number> {
     only,
     minutes,
     shrinkMinutes,
-    maxTickMs,
+    ...limits,
     isProfiled: values.profile,
     directory,
     print: (line) => console.log(line),
@@ -67,8 +83,8 @@ async function fuzz(): Promise<number> {
   console.log(`\n${run.summary()}`);
   if (run.failureCount === 0) {
     rmSync(directory, { recursive: true });
-    console.log('passed');
-    return 0;
+    console.log(run.sentCount > 0 ? 'passed' : 'FAILED: no request was sent. Check --only and --minutes');
+    return run.sentCount > 0 ? 0 : 1;
   }
   console.log(`FAILED: ${run.failureCount} kinds of failures, saved in ${directory}`);
   return 1;
@@ -80,7 +96,7 @@ async function replay(path: string): Promise<number> {
   const cluster = await FuzzCluster.start({
     program: await buildBrokerProgram(),
     seed: saved.seed,
-    maxTickMs,
+    ...limits,
     isProfiled: values.profile,
     print: (line) => console.log(line),
     count: (request, { name }) => console.log(`${name}: ${describeRequest(request).slice(0, 300)}`),

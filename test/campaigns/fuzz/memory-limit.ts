@@ -1,10 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** The memory that each broker may use, in MiB. */
-export const limitMegabytes = 512;
-export const limitBytes = limitMegabytes * 2 ** 20;
-
 /** The files of a memory cgroup in versions 1 and 2, and the line of /proc/self/cgroup with its path. */
 const versions = [
   {
@@ -17,7 +13,7 @@ const versions = [
   { line: /^0::(.*)$/m, root: '/sys/fs/cgroup', limit: 'memory.max', swap: 'memory.swap.max', events: 'memory.events' },
 ];
 
-/** A cgroup in which the kernel kills a process above {@link limitBytes}, as in a container. */
+/** A cgroup in which the kernel kills a process above a limit, as in a container. */
 export class MemoryCgroup {
   readonly #directory: string;
   readonly #eventsFile: string;
@@ -31,7 +27,7 @@ export class MemoryCgroup {
    * Creates a cgroup inside the cgroup of this process, whose own limits still apply. This needs Linux, and usually root.
    * @returns undefined if this process cannot limit memory
    */
-  static create(name: string): MemoryCgroup | undefined {
+  static create(name: string, limitBytes: number): MemoryCgroup | undefined {
     const own = existsSync('/proc/self/cgroup') ? readFileSync('/proc/self/cgroup', 'utf8') : '';
     const version = versions.find(({ line }) => line.test(own));
     if (version === undefined) return undefined;

@@ -41,5 +41,5 @@ export class RequestHistory {
 
 /** True for large requests and attacks. The fuzzer sends them one at a time, so that it can tell which one caused a failure. */
 export function isHeavy(steps: readonly FuzzRequest[]): boolean {
-  return steps.length > 1 || steps[0]!.delivery === 'series' || weightOf(steps) >= minHeavyWeight;
+  return steps.length > 1 || ['series', 'crowd'].includes(steps[0]!.delivery) || weightOf(steps) >= minHeavyWeight;
 }

@@ -81,7 +81,11 @@ export type Delivery =
   /** On several connections at once, so that the requests compete for memory. */
   | 'parallel'
   /** The start of the request, on many connections that then stay silent. */
-  | 'silent';
+  | 'silent'
+  /** Many copies on each of many connections, which stay open for a while and read nothing. */
+  | 'crowd'
+  /** One copy without its last byte on each of many connections. */
+  | 'stalled crowd';
 
 export interface CommonRequest {
   /** Position in the run. Requests with the same number are the steps of one attack, and are sent one after another. */
@@ -116,6 +120,9 @@ export interface HttpRequest extends CommonRequest {
 }
 
 export type FuzzRequest = KafkaRequest | HttpRequest;
+
+/** One request of an attack. It can override the sender and the delivery. */
+export type Step = (Omit<KafkaRequest, keyof CommonRequest> | Omit<HttpRequest, keyof CommonRequest>) & Partial<CommonRequest>;
 
 /** Returns the name of a request in the table of outcomes: an API, or an HTTP method and path. */
 export function nameOf(request: FuzzRequest): string {

@@ -1,5 +1,6 @@
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { connect as connectTls, createSecureContext } from 'node:tls';
 import { decodeResponse, encodeRequest } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { apiNamed, encodeFuzzRequest, numberNames } from './encode-request.ts';
@@ -31,6 +32,10 @@ const pieces = 200;
 const seriesLength = 300;
 const maxSeriesBytes = 10_000_000;
 const silentConnections = 250;
+/** A crowd has this many connections, and fewer if its request is large. Strangers have more, because only their number is limited. */
+const crowd = { strangers: 400, users: 60, maxBytes: 100_000_000, bytesOfConnection: 200_000, durationMs: 2_000 };
+/** Loading the trusted certificates for each connection would take milliseconds. */
+const secureContext = createSecureContext({ ca: [] });
 /** A request is starved if the same broker responds to this many small requests, one per interval, while it waits. */
 const starvedAfterResponses = 30;
 const starvedIntervalMs = 100;
@@ -66,6 +71,7 @@ export class RequestSender {
   async send(request: FuzzRequest, port: number, isAwaited = false): Promise<Outcome> {
     const bytes = encodeFuzzRequest(request, this.#known);
     if (request.delivery === 'silent') return await this.#sendSilently(request, bytes, port);
+    if (request.delivery.endsWith('crowd')) return await sendAsCrowd(request, bytes, port);
     const copies = request.delivery === 'parallel' ? parallelCopies : 1;
     const outcomes = await Promise.all(Array.from({ length: copies }, () => this.#sendBytes(request, bytes, port, isAwaited)));
     return outcomes.find(({ failure }) => failure !== undefined) ?? outcomes[0]!;
@@ -164,9 +170,26 @@ function mayWait(request: FuzzRequest): boolean {
   return waitParameters.some((name) => request.query?.[name] !== undefined);
 }
 
-/** Opens a connection. For Kafka, also sends the first request and logs in. */
+/** Sends a request on many connections, and closes them after a while. The bystanders show whether that hurts others. */
+async function sendAsCrowd(request: FuzzRequest, bytes: Buffer, port: number): Promise<Outcome> {
+  const count = Math.min(request.user === 'stranger' ? crowd.strangers : crowd.users, Math.ceil(crowd.maxBytes / bytes.length));
+  const copies = Math.min(maxPipelinedCopies, Math.ceil(crowd.bytesOfConnection / bytes.length));
+  const sendOn = async (_: unknown, index: number) => {
+    const socket = await open(request, port);
+    if (request.delivery === 'stalled crowd') socket.write(bytes.subarray(0, -1));
+    else socket.write(Buffer.concat(Array.from({ length: copies }, (_, copy) => numberNames(bytes, index * copies + copy))));
+    return socket;
+  };
+  const sockets = await Promise.all(Array.from({ length: count }, sendOn));
+  await sleep(crowd.durationMs);
+  for (const socket of sockets) socket.destroy();
+  return { name: request.delivery };
+}
+
+/** Opens a connection, with TLS unless the user is `admin`. For Kafka, also sends the first request and logs in. */
 async function open(request: FuzzRequest, port: number): Promise<Socket> {
-  const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true });
+  const options = { port, host: '127.0.0.1', allowHalfOpen: true };
+  const socket = request.user === 'admin' ? connect(options) : connectTls({ ...options, secureContext, rejectUnauthorized: false });
   socket.on('error', () => {}); // A reset connection counts as closed.
   if (!('api' in request)) return socket;
   const requests = [firstRequest, ...loginRequestsOf(request.user)];

@@ -11,6 +11,8 @@ export const fuzzGroups = ['group-1', 'group-2', 'group-3'];
 export const fuzzTransactionalIds = ['transaction-1', 'transaction-2'];
 
 const password = 'secret';
+/** The user of the well-behaved clients. It is a super user, because the fuzzer deletes ACLs. Limits of memory apply to it all the same. */
+export const bystander = { username: 'bystander', password };
 
 /** The only ACLs of the cluster. The user `limited` owns a few names and has no rights on the cluster. The user `nobody` has no rights. */
 export const acls = [
@@ -27,14 +29,19 @@ export const acls = [
   operation,
 }));
 
-/** Returns the environment of a broker with two listeners. `admin` and the brokers use the first one. All others must log in on the second. */
-export function listenerEnvironment(adminPort: number, loginPort: number): Record<string, string> {
+/** Returns the environment of a broker with two listeners. `admin` and the brokers use the first one. All others must log in on the second, with TLS if it has a certificate. */
+export function listenerEnvironment(adminPort: number, loginPort: number, tls?: { cert: string; key: string }): Record<string, string> {
   return {
     KAFKA_LISTENERS: `PLAINTEXT://localhost:${adminPort},USERS://localhost:${loginPort}`,
-    KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'PLAINTEXT:PLAINTEXT,USERS:SASL_PLAINTEXT',
-    KAFKA_LISTENER_NAME_USERS_PLAIN_SASL_JAAS_CONFIG: `org.apache.kafka.common.security.plain.PlainLoginModule required user_limited="${password}" user_nobody="${password}";`,
+    KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: `PLAINTEXT:PLAINTEXT,USERS:${tls ? 'SASL_SSL' : 'SASL_PLAINTEXT'}`,
+    ...(tls && {
+      KAFKA_LISTENER_NAME_USERS_SSL_KEYSTORE_TYPE: 'PEM',
+      KAFKA_LISTENER_NAME_USERS_SSL_KEYSTORE_CERTIFICATE_CHAIN: tls.cert,
+      KAFKA_LISTENER_NAME_USERS_SSL_KEYSTORE_KEY: tls.key,
+    }),
+    KAFKA_LISTENER_NAME_USERS_PLAIN_SASL_JAAS_CONFIG: `org.apache.kafka.common.security.plain.PlainLoginModule required user_limited="${password}" user_nobody="${password}" user_${bystander.username}="${password}";`,
     KAFKA_AUTHORIZER_CLASS_NAME: 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-    KAFKA_SUPER_USERS: 'User:ANONYMOUS',
+    KAFKA_SUPER_USERS: `User:ANONYMOUS;User:${bystander.username}`,
   };
 }
 

@@ -14,6 +14,7 @@ const versionsByFlag = {
   'incremental-marking-hard-trigger': [12, 13, 14],
   'concurrent-array-buffer-sweeping': [12, 13],
   'expose-gc': [12, 13, 14],
+  'max-old-space-size': [12, 13, 14],
 };
 const v8Version = Number.parseInt(process.versions.v8, 10);
 
@@ -47,17 +48,21 @@ export function setHeapFlags(): void {
   if (hasSmallHeap()) setV8Flag('concurrent-array-buffer-sweeping', false);
 }
 
-let collect: (() => void) | undefined;
+/** V8's function `gc`. */
+type Collector = (options?: { type: 'minor' }) => void;
 
-/** Collects all garbage of this thread now. Only for background threads, because it blocks for as long as the heap is large. */
-export function collectGarbage(): void {
+let collect: Collector | undefined;
+
+/** Collects the garbage of this thread now: that of young objects, or all. A major collection blocks for as long as the heap is large. */
+export function collectGarbage(kind: 'minor' | 'major' = 'major'): void {
   if (!v8Flags.isActive) return;
   collect ??= findCollector() ?? borrowCollector();
-  collect?.();
+  if (kind === 'minor') collect?.({ type: kind });
+  else collect?.();
 }
 
 /** V8 gives `gc` to the contexts that are created while the flag is on. The function still works afterwards. */
-function borrowCollector(): (() => void) | undefined {
+function borrowCollector(): Collector | undefined {
   setV8Flag('expose-gc', true);
   const collector = findCollector();
   // If it is missing, the host has set the flag through --expose-gc-as, or another thread has just reset it.
@@ -65,6 +70,6 @@ function borrowCollector(): (() => void) | undefined {
   return collector;
 }
 
-function findCollector(): (() => void) | undefined {
-  return runInNewContext('globalThis.gc') as (() => void) | undefined;
+function findCollector(): Collector | undefined {
+  return runInNewContext('globalThis.gc') as Collector | undefined;
 }

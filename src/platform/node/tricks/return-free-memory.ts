@@ -1,5 +1,5 @@
 import { requireKoffi } from './libc.ts';
-import { clearInterval, setInterval } from './real-timers.ts';
+import { setInterval } from './real-timers.ts';
 
 const defaultIntervalMs = 10_000;
 /** A process that uses more than this share of a CPU core soon needs its free memory again. */
@@ -15,19 +15,28 @@ const minGrowthBytes = 8 * 1024 * 1024;
 export function returnFreeMemory(intervalMs = defaultIntervalMs): void {
   let cpu = process.cpuUsage();
   let lowestBytes = Number.POSITIVE_INFINITY;
-  let trim: ((keptBytes: number) => number) | undefined;
-  const timer = setInterval(() => {
+  setInterval(() => {
     const { user, system } = process.cpuUsage(cpu);
     cpu = process.cpuUsage();
-    try {
-      const residentBytes = process.memoryUsage.rss();
-      lowestBytes = Math.min(lowestBytes, residentBytes);
-      if ((user + system) / 1000 > busyCpuShare * intervalMs || residentBytes < lowestBytes + minGrowthBytes) return;
-      trim ??= requireKoffi()?.load(null).func('malloc_trim', 'int', ['size_t']);
-      trim?.(0);
-    } catch {
-      // The C library has no malloc_trim.
-      clearInterval(timer);
-    }
+    const residentBytes = process.memoryUsage.rss();
+    lowestBytes = Math.min(lowestBytes, residentBytes);
+    if ((user + system) / 1000 <= busyCpuShare * intervalMs && residentBytes >= lowestBytes + minGrowthBytes) trimFreeMemory();
   }, intervalMs).unref();
+}
+
+let trim: ((keptBytes: number) => unknown) | undefined;
+
+/** Makes glibc return its free pages now. */
+export function trimFreeMemory(): void {
+  trim ??= findTrim() ?? (() => {});
+  trim(0);
+}
+
+function findTrim(): typeof trim {
+  try {
+    return requireKoffi()?.load(null).func('malloc_trim', 'int', ['size_t']);
+  } catch {
+    // The C library has no malloc_trim.
+    return undefined;
+  }
 }
