@@ -94,6 +94,15 @@ const plainTextCodecs: Plugin = {
   },
 };
 
+/** Escapes the few characters outside of Latin-1. One of them makes V8 keep a whole file with two bytes per character. */
+const oneByteSources: Plugin = {
+  name: 'one-byte-sources',
+  generateBundle(_options, files) {
+    const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+    for (const file of Object.values(files)) if (file.type === 'chunk') file.code = file.code.replaceAll(/[\u0100-\uffff]/g, escaped);
+  },
+};
+
 /** Modules that other entry points load with {@link loadProgram}, to start faster. */
 const programModules = [
   'src/cli/index.ts',
@@ -124,7 +133,7 @@ export async function bundle(
     const names = { format: 'cjs', entryFileNames: '[name]-[hash].cjs', chunkFileNames: '[name]-[hash].cjs' } as const;
     const program = Object.fromEntries(needed.map((file) => [file.replace(/^src\/|\.ts$/g, '').replace('/', '-'), file]));
     const { output } = (await build(
-      configure(program, directory, { plugins: [...plugins, plainTextCodecs], inject: realTimers, output: names }),
+      configure(program, directory, { plugins: [...plugins, plainTextCodecs, oneByteSources], inject: realTimers, output: names }),
     )) as Rolldown.RolldownOutput;
     if (needsLibrary) await writeCommonJsEntries(entries, outDir, output);
     await build(configure(entries, outDir, { plugins: [loadFromProgram(output)], emptyOutDir: false }));
@@ -229,7 +238,7 @@ function includeThreadProgram(licenses: string[]): Plugin {
         root,
         logLevel: 'warn',
         ssr: { noExternal: true, external: [] },
-        plugins: [omitOptionalPackages(), omitUnusedCode(new Set()), inlineLazyModules(new Set())],
+        plugins: [omitOptionalPackages(), omitUnusedCode(new Set()), inlineLazyModules(new Set()), oneByteSources],
         build: {
           ssr: moduleId('src/client/thread/thread-program.ts'),
           write: false,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { EffectiveConfigs, emptyImage } from '#metadata';
-import { readMemoryLimits } from './memory-limits.ts';
+import { readMemoryLimits, threadHeapBytesOf } from './memory-limits.ts';
 import { readCleanerSettings } from './settings.ts';
 
 const MiB = 1024 * 1024;
@@ -61,4 +61,14 @@ test.each([
   const configs = configsWith({ 'queued.max.request.bytes': String(MiB) });
 
   expect(readMemoryLimits(configs, mebibytes * MiB).largestRequest).toMatchObject(expected);
+});
+
+test.each([
+  { mebibytes: 192, maxSchemaLength: 106_666, decompressionBytes: 40 * MiB, threadBytes: 24 * MiB },
+  { mebibytes: 1024, maxSchemaLength: undefined, decompressionBytes: 224 * MiB, threadBytes: undefined },
+])('with $mebibytes MiB, schemas are limited to $maxSchemaLength, and the record thread to $threadBytes', ({ mebibytes, ...expected }) => {
+  const { largestRequest, decompressionBytes } = readMemoryLimits(configsWith({}), mebibytes * MiB);
+
+  const threadBytes = threadHeapBytesOf(mebibytes * MiB);
+  expect({ maxSchemaLength: largestRequest.maxSchemaLength, decompressionBytes, threadBytes }).toEqual(expected);
 });

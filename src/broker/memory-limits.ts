@@ -66,14 +66,15 @@ export interface MemoryLimits {
 export function readMemoryLimits(configs: EffectiveConfigs, availableBytes: number | undefined): MemoryLimits {
   const totalBytes = resolveBrokerMemory(configs.broker(emptyImage, 'memory.max.bytes'), availableBytes) ?? assumedMemoryBytes;
   const queuedBytes = configs.broker(emptyImage, 'queued.max.request.bytes');
-  const requestBytes = queuedBytes > 0 ? queuedBytes : Math.max(minRequestBytes, Math.min((totalBytes - idleBytes) / 4, maxRequestBytes));
+  const defaultRequestBytes = Math.max(minRequestBytes, Math.min((totalBytes - idleBytes) / 4, maxRequestBytes));
+  const requestBytes = queuedBytes > 0 ? queuedBytes : defaultRequestBytes;
   const { onSmallBroker, otherwise } = minDecompressionBytes;
   return {
     requestBytes,
     decompressionBytes: Math.max(requestBytes, onSmallBroker, Math.min((totalBytes - idleBytes) / 2, otherwise)),
     largestRequest: largestRequestOf(totalBytes),
     storage: {
-      tailCacheBytes: Math.min(totalBytes / 16, maxTailCacheBytes),
+      tailCacheBytes: Math.min(totalBytes / 16, defaultRequestBytes / 2, maxTailCacheBytes),
       maxProducers: Math.min(Math.floor(totalBytes / (4 * 1024)), maxProducers),
     },
     sessionPartitions: Math.min(Math.floor(totalBytes / (8 * 1024)), maxSessionPartitions),

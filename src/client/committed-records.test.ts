@@ -99,3 +99,17 @@ test.each([
   expect((await decodeBatches({ ...server, decompression: undefined }, fetched, 0n))[0]!.records).toHaveLength(1);
   expect(server.decompression.usedBytes).toBe(0);
 });
+
+test.each([
+  { accountMiB: 40, records: 1, isTooLarge: undefined },
+  { accountMiB: 40, records: 2, isTooLarge: true },
+  { accountMiB: 80, records: 3, isTooLarge: undefined },
+])('with $accountMiB MiB for decompression, a batch with $records of the largest records is too large: $isTooLarge', async (row) => {
+  const { decompression } = new MemoryBudget(0, undefined, row.accountMiB * 1024 * 1024);
+  const records = Array(row.records).fill({ value: Buffer.alloc(4 * 1024 * 1024) });
+  const fetched = { records: buildRecordBatch({ records, compression: 'gzip' }) };
+
+  const [batch] = await decodeBatches({ ...server, decompression }, fetched, BigInt(row.records - 1));
+
+  expect(batch!.isTooLarge).toBe(row.isTooLarge);
+});

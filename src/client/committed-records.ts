@@ -52,16 +52,23 @@ export interface DecodeOptions {
   readonly includesMarkers?: boolean;
 }
 
-const defaultMaxBytes = 16 * 1024 * 1024;
-/** A server decompresses at most this much of a batch for a client, because each request starts at the beginning of the batch. */
-export const maxDecompressedBytes = 16 * 1024 * 1024;
+const MiB = 1024 * 1024;
+const defaultMaxBytes = 16 * MiB;
+
+/**
+ * A server decompresses at most this much of a batch for a client, because each request starts at the beginning of the batch. A small
+ * server has no room for 16 MiB in two threads, so it reads 6 MiB: enough for its largest record.
+ */
+export function maxDecompressedBytesOf(account: DecompressionAccount | undefined): number {
+  return Math.max(6 * MiB, Math.min((account?.limitBytes ?? Number.POSITIVE_INFINITY) / 4 - 4 * MiB, 16 * MiB));
+}
 
 /**
  * Maximum size of the key and the value of a record in a server. Formatting them cannot pause, takes up to 15 ms per MiB, and leaves ten
  * times their size as garbage. Even a small server can read the 4 MiB that it accepts over HTTP.
  */
 function maxRecordBytesOf({ limitBytes }: DecompressionAccount): number {
-  return (limitBytes >= 192 * 1024 * 1024 ? 8 : 4) * 1024 * 1024;
+  return (limitBytes >= 192 * MiB ? 8 : 4) * MiB;
 }
 
 /** The fields of a {@link ReadBatch} that come from the header of the batch. */
@@ -101,7 +108,7 @@ class Decoding {
     this.#offset = offset;
     this.#options = options;
     this.#memory = memory;
-    this.#maxBatchBytes = account && maxDecompressedBytes;
+    this.#maxBatchBytes = account && maxDecompressedBytesOf(account);
     this.#maxRecordBytes = account === undefined ? Number.POSITIVE_INFINITY : maxRecordBytesOf(account);
   }
 

@@ -61,7 +61,7 @@ export { countRecords, readPartitionTotals, sumTotals, type TopicTotals } from '
 export { ByteParts } from './byte-parts.ts';
 export { CachingCluster } from './caching-cluster.ts';
 export { type Cluster, ClusterWithTimeouts, type Recipient, type SendOptions } from './cluster.ts';
-export { type DecodeOptions, decodeBatches, maxDecompressedBytes, type ReadBatch } from './committed-records.ts';
+export { type DecodeOptions, decodeBatches, maxDecompressedBytesOf, type ReadBatch } from './committed-records.ts';
 export { GroupConsumer } from './consumer/group-consumer.ts';
 export { resolvePosition } from './consumer/resolve-position.ts';
 export { resolveRanges } from './consumer/resolve-ranges.ts';

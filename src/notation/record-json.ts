@@ -85,6 +85,8 @@ export class RecordJsonError extends Error {
   }
 }
 
+const [lineFeed, carriageReturn, space] = [0x0a, 0x0d, 0x20];
+
 /** Length of the text that `parseRecords` parses at once. */
 const stepLength = 64 * 1024;
 
@@ -141,7 +143,10 @@ export class RecordJson<Bytes extends Uint8Array> {
     } catch {
       return undefined;
     }
-    return isNestedDeeper(text, maxEmbeddedDepth) ? undefined : text.replaceAll(/[\r\n]/g, ' ');
+    if (isNestedDeeper(text, maxEmbeddedDepth)) return undefined;
+    // Replace bytes, because V8 needs 64 bytes for each replacement in a string.
+    const withSpaces = () => value.map((byte) => (byte === lineFeed || byte === carriageReturn ? space : byte)) as Bytes;
+    return /[\r\n]/.test(text) ? this.#codec.decodeText(withSpaces()) : text;
   }
 
   bytesAsJson(bytes: Bytes | null): string {

@@ -40,6 +40,7 @@ test('a broker warns about a small limit, and about memory.max.bytes above the l
 test.each([
   { configured: undefined, own: '', expected: '--max-old-space-size=128 --max-semi-space-size=4' },
   { configured: 1024, own: '', expected: '--max-old-space-size=128 --max-semi-space-size=4' },
+  { configured: 192, own: '', expected: '--max-old-space-size=112 --max-semi-space-size=3' },
   { configured: 128, own: '', expected: '--max-old-space-size=64 --max-semi-space-size=2' },
   { configured: undefined, own: '--max_semi_space_size=1', expected: '--max_semi_space_size=1 --max-old-space-size=128' },
   { configured: undefined, own: '--max-old-space-size=900 --max-semi-space-size=4', expected: undefined },

@@ -5,6 +5,8 @@ import { ownCommand } from './own-command.ts';
 
 /** Share of a broker's memory for V8's heap. Buffers with requests and records are outside the heap. */
 const heapShare = 0.5;
+/** Compiled code alone can take 70 MB of the heap. So a small broker gets more than its share, as far as the rest of its memory allows. */
+const smallHeap = { megabytes: 112, restMegabytes: 80 };
 /** Share of a broker's memory for one of the two semi-spaces with V8's youngest objects. V8 soon uses all of this memory. */
 const semiSpaceShare = 1 / 64;
 /** With V8's default of 32 MB, a broker needs the same CPU time, but 60 MB more memory under load, and 20 MB more after its start. */
@@ -22,7 +24,7 @@ export function heapLimitEnvironment(properties: ConfigTexts, containerBytes: nu
   const { NODE_OPTIONS: options = '' } = process.env;
   const megabytes = memoryBytesOf(properties, containerBytes) / 2 ** 20;
   const added = Object.entries({
-    '--max-old-space-size': Math.floor(megabytes * heapShare),
+    '--max-old-space-size': Math.floor(Math.max(megabytes * heapShare, Math.min(smallHeap.megabytes, megabytes - smallHeap.restMegabytes))),
     '--max-semi-space-size': Math.max(1, Math.min(Math.floor(megabytes * semiSpaceShare), maxSemiSpaceMegabytes)),
   })
     .filter(([name, size]) => Number.isFinite(size) && !options.replaceAll('_', '-').includes(name))

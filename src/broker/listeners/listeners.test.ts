@@ -38,9 +38,17 @@ test.each([
 ])('with $settings, five clients on each listener are served as $served', async ({ settings, served }) => {
   const moreListeners = ['EXTERNAL', 'OTHER'].map((name, index) => ({ name, port: 9093 + index, hosts: [], advertised: undefined }));
   const protocols = { 'listener.security.protocol.map': 'INTERNAL:PLAINTEXT,EXTERNAL:PLAINTEXT,OTHER:PLAINTEXT' };
-  const config = { ...configWith({ ...protocols, ...settings } as Record<string, string>), listenerName: 'INTERNAL', port: 9092, moreListeners };
+  const config = {
+    ...configWith({ ...protocols, ...settings } as Record<string, string>),
+    listenerName: 'INTERNAL',
+    port: 9092,
+    moreListeners,
+  };
   const networks = [new FakeNetwork(), new FakeNetwork(), new FakeNetwork()];
-  const network: Network = { listen: (options, accept) => networks[options.port - 9092]!.listen(options, accept), connect: () => expect.unreachable() };
+  const network: Network = {
+    listen: (options, accept) => networks[options.port - 9092]!.listen(options, accept),
+    connect: () => expect.unreachable(),
+  };
   const counts: Record<string, number> = {};
   const options = { network, clock: new FakeClock(), log: silentLogger, disk: memoryDisk(), configs: new EffectiveConfigs(config) };
   await openListeners(config, {
@@ -51,7 +59,8 @@ test.each([
     },
   });
 
-  for (const index of [1, 2, 0]) for (let count = 0; count < 5; count++) networks[index]!.accept().receive(Buffer.from('000000080000000000000000', 'hex'));
+  for (const index of [1, 2, 0])
+    for (let count = 0; count < 5; count++) networks[index]!.accept().receive(Buffer.from('000000080000000000000000', 'hex'));
 
   expect(counts).toEqual(served);
 });

@@ -3,7 +3,7 @@ import {
   type DecodeOptions,
   decodeBatches,
   type FetchedPartition,
-  maxDecompressedBytes,
+  maxDecompressedBytesOf,
   type ReadBatch,
   runInRecordThread,
   type ThreadOutcome,
@@ -36,7 +36,8 @@ export async function findInBatches(
   search: Search,
 ): Promise<{ batches: ReadBatch[]; throttleMs: number }> {
   if (fetched.records === null || fetched.records.length === 0) return { batches: [], throttleMs: 0 };
-  const limits = { end: options.end, limit: Math.min(options.maxRecords ?? maxMatches, maxMatches), maxBytes: maxDecompressedBytes };
+  const maxBytes = maxDecompressedBytesOf(cluster.decompression);
+  const limits = { end: options.end, limit: Math.min(options.maxRecords ?? maxMatches, maxMatches), maxBytes };
   const task = { aborted: fetched.abortedTransactions ?? [], filter: search.filter.query, offset, ...limits };
   const schemas = search.schemas?.isActive ? search.schemas : undefined;
   let found: ThreadOutcome<'search'>;

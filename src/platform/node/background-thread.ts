@@ -2,8 +2,8 @@ import { Worker } from 'node:worker_threads';
 import { setV8Flag } from './tricks/heap-flags.ts';
 import { clearTimeout, setTimeout } from './tricks/real-timers.ts';
 
-/** A thread without tasks ends after this time. */
-const idleMs = 30_000;
+/** A thread without tasks ends after this time. It takes about 30 MB, so it ends sooner if its memory is limited. */
+const idleMs = { usual: 30_000, withLimit: 2_000 };
 
 let maxHeapMegabytes: number | undefined;
 
@@ -64,13 +64,14 @@ export class BackgroundThread<Task, Result> {
   }
 
   #stopWhenIdle(running: RunningThread<Result>): void {
-    running.idleTimer = setTimeout(() => void this.stop(), idleMs).unref();
+    running.idleTimer = setTimeout(() => void this.stop(), maxHeapMegabytes === undefined ? idleMs.usual : idleMs.withLimit).unref();
   }
 
   #launch(): RunningThread<Result> {
-    // This flag would override the limit of the thread. The main thread has read it at its start.
-    if (maxHeapMegabytes !== undefined) setV8Flag('max-old-space-size', 0);
-    const resourceLimits = maxHeapMegabytes === undefined ? {} : { maxOldGenerationSizeMb: maxHeapMegabytes };
+    // These flags would override the limits of the thread. The main thread has read them at its start.
+    if (maxHeapMegabytes !== undefined) for (const flag of ['max-old-space-size', 'max-semi-space-size'] as const) setV8Flag(flag, 0);
+    const resourceLimits =
+      maxHeapMegabytes === undefined ? {} : { maxOldGenerationSizeMb: maxHeapMegabytes, maxYoungGenerationSizeMb: maxHeapMegabytes / 8 };
     // The options of this process may load other modules first, such as a test runner.
     // Pass the environment, because Jest gives each test file its own copy.
     const worker = new Worker(this.#program, { eval: typeof this.#program === 'string', execArgv: [], env: process.env, resourceLimits });

@@ -120,3 +120,16 @@ test('one user fills only a share of the registry, also after soft deletions and
   await registry.deleteVersion('a', 1, { permanent: true });
   await registry.register('c', large('C'), greedy);
 });
+
+test('a small broker refuses a schema that is too long for its memory, and never skips a stored one in a check', async () => {
+  const log = new MemorySchemaLog();
+  const long = fixed('Long', 'x'.repeat(2_000));
+  await createTestRegistry({ log }).register('stored', long);
+  const registry = createTestRegistry({ log, smallBroker: { maxLength: 1_000, advice: 'raise memory.max.bytes' } });
+  const tooLarge = { errorCode: 42209, message: expect.stringContaining('raise memory.max.bytes') };
+
+  await expect(registry.register('new', long)).rejects.toMatchObject(tooLarge);
+  await expect(registry.register('stored', fixed('Short'))).rejects.toMatchObject(tooLarge);
+  expect(await registry.register('new', fixed('Short'))).toMatchObject({ id: 2 });
+  expect((await registry.getSchema(1)).schema).toContain('Long');
+});

@@ -1,13 +1,16 @@
 import { existsSync, openSync, readSync } from 'node:fs';
-import { collectGarbage, v8Flags } from './heap-flags.ts';
+import { collectGarbage, setV8Flag, v8Flags } from './heap-flags.ts';
 import { setTimeout } from './real-timers.ts';
 import { trimFreeMemory } from './return-free-memory.ts';
 
 const MiB = 1024 * 1024;
 /** A larger broker has room for all the garbage that V8 keeps, and its collections would take too long. */
 const maxLimitBytes = 512 * MiB;
-/** Memory that must stay free: for code, for the kernel, and for the requests that arrive until the next look. */
-const reserveBytes = 72 * MiB;
+/**
+ * Free memory below which each kind of collection runs. The rest is for code, for the kernel, and for the requests that arrive until the
+ * next look. A major collection blocks for about 60 ms, so an ordinary load must not reach it.
+ */
+const reserveBytes = { minor: 72 * MiB, major: 48 * MiB };
 /** Smallest growth since the last collection that is worth another one. */
 const minGrowthBytes = 8 * MiB;
 /** The fastest growth to expect. The further the limit is, the longer the next look can wait. */
@@ -22,12 +25,14 @@ const statusFile = '/proc/self/status';
  */
 export function collectNearLimit(limitBytes: number): void {
   if (limitBytes > maxLimitBytes || !v8Flags.isActive || !existsSync(statusFile)) return;
+  // V8 would take several of these collections in a row for a heap that is full, and end the process.
+  setV8Flag('detect-ineffective-gcs-near-heap-limit', false);
   const measure = anonymousMemoryReader();
   /** The least memory since the last collection of each kind. */
   const floors = { minor: 0, major: 0 };
   const headroomOf = (kind: keyof typeof floors, usedBytes: number) => {
     floors[kind] = Math.min(floors[kind], usedBytes);
-    return Math.max(limitBytes - reserveBytes, floors[kind] + minGrowthBytes) - usedBytes;
+    return Math.max(limitBytes - reserveBytes[kind], floors[kind] + minGrowthBytes) - usedBytes;
   };
   const look = () => {
     let usedBytes = measure();

@@ -15,6 +15,10 @@ const versionsByFlag = {
   'concurrent-array-buffer-sweeping': [12, 13],
   'expose-gc': [12, 13, 14],
   'max-old-space-size': [12, 13, 14],
+  'max-semi-space-size': [12, 13, 14],
+  maglev: [12, 13, 14],
+  'invocation-count-for-turbofan': [12, 13, 14],
+  'detect-ineffective-gcs-near-heap-limit': [12, 13, 14],
 };
 const v8Version = Number.parseInt(process.versions.v8, 10);
 
@@ -44,8 +48,12 @@ export function setHeapFlags(): void {
   // With this flag, V8 frees unused buffers when it collects young objects, which takes a tenth of the time. They use more memory until then.
   const minHeapLimit = 2 ** 30;
   if (getHeapStatistics().heap_size_limit >= minHeapLimit) setV8Flag('external-memory-accounted-in-global-limit', true);
+  if (!hasSmallHeap()) return;
   // Free dead buffers during the collection, because a background thread falls behind on a busy machine.
-  if (hasSmallHeap()) setV8Flag('concurrent-array-buffer-sweeping', false);
+  setV8Flag('concurrent-array-buffer-sweeping', false);
+  // Optimize only the functions that a heavy load calls. Otherwise, optimized code takes 15 MB of the heap after a while.
+  setV8Flag('maglev', false);
+  setV8Flag('invocation-count-for-turbofan', 100_000);
 }
 
 /** V8's function `gc`. */
