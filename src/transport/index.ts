@@ -12,7 +12,6 @@ export type { ConnectionLimits, ServerLimits } from './limits.ts';
 export {
   type ListenerSecurity,
   plaintextListener,
-  requiresLogin,
   type SecurityProtocol,
   usesSasl,
   usesTls,

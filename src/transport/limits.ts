@@ -39,7 +39,10 @@ export interface ServerLimits {
 }
 
 /** The limits that can change while a server runs. */
-export type ConnectionLimits = Pick<ServerLimits, 'maxConnections' | 'maxListenerConnections' | 'maxConnectionsPerIp' | 'maxConnectionsByIp'>;
+export type ConnectionLimits = Pick<
+  ServerLimits,
+  'maxConnections' | 'maxListenerConnections' | 'maxConnectionsPerIp' | 'maxConnectionsByIp'
+>;
 
 /** Default limits. If Kafka has the same limit, the default is also the same. */
 export const defaultLimits: ServerLimits = {

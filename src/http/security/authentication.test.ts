@@ -121,6 +121,17 @@ test('health checks need no login', async () => {
   expect((await get('/readyz')).status).toBe(200);
 });
 
+test.each([
+  { protocol: 'PLAINTEXT', isShown: true },
+  { protocol: 'SASL_PLAINTEXT', isShown: false },
+] as const)('on a $protocol port, /readyz has the rights of an anonymous user: $isShown', async ({ protocol, isShown }) => {
+  backend.missing.trouble = 'Partition salaries-0 has no leader.';
+
+  const response = await get('/readyz', undefined, protocol);
+
+  expect((await response.text()).includes('salaries')).toBe(isShown);
+});
+
 test('a port without logins rejects credentials, so that nobody believes they are checked', async () => {
   expect((await get('/list-topics', undefined, 'PLAINTEXT')).status).toBe(200);
 

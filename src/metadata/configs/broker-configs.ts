@@ -487,10 +487,16 @@ const clusterConfigs = [
 
 /** Configs of client connections and requests. */
 const requestConfigs = [
-  defineConfig('socket.request.max.bytes', 'int', 104_857_600, 'Maximum size of a request. A value above 100 MiB counts as 100 MiB.', {
-    rule: atLeast(1),
-    substitution: nearestIn(1, 104_857_600),
-  }),
+  defineConfig(
+    'socket.request.max.bytes',
+    'int',
+    104_857_600,
+    'Maximum size of a request. A value above 100 MiB counts as 100 MiB. A broker with less than 728 MiB accepts less.',
+    {
+      rule: atLeast(1),
+      substitution: nearestIn(1, 104_857_600),
+    },
+  ),
   defineConfig(
     'telemetry.max.bytes',
     'int',
@@ -509,7 +515,7 @@ const requestConfigs = [
     'queued.max.request.bytes',
     'long',
     -1,
-    'Memory for requests and responses of all clients together. While it is used up, large requests wait. Default (-1): (memory.max.bytes - 128 MiB) / 4, from 16 to 256 MiB.',
+    'Memory for the requests and responses of one user. All users together get half as much again. While it is used up, large requests wait. Default (-1): (memory.max.bytes - 128 MiB) / 4, from 16 to 256 MiB.',
     { substitution: positiveIn(8_388_608) },
   ),
   defineConfig(

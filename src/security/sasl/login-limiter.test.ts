@@ -135,3 +135,13 @@ test.each([
 
   expect((await outcomes).filter(({ status }) => status === 'fulfilled')).toHaveLength(accepted);
 });
+
+test('guesses whose connections close leave the queue at once, and are never checked', async () => {
+  const closing = new AbortController();
+  await guess(100, { signal: closing.signal });
+
+  closing.abort();
+
+  expect(await outcomeOf(logIn({ password: 'secret' }))).toBe('accepted after 250 ms');
+  expect(checks).toHaveLength(11);
+});

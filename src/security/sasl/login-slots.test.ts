@@ -39,3 +39,17 @@ test('a login that gets no slot within 10 s is refused', async () => {
 
   expect(starts.slice(9)).toEqual(['9: A x', 'refused: A x', 'refused: A x']);
 });
+
+test('a login whose connection closes leaves the queue at once, and does no work', async () => {
+  const clock = new FakeClock();
+  const slots = new LoginSlots({ clock, slots: 1, slotsPerUser: 1 });
+  const closing = new AbortController();
+  void slots.run({ source: 'A', user: 'x' }, () => sleep(clock, 1_000));
+  const waiting = slots.run({ source: 'A', user: 'y', signal: closing.signal }, () => expect.unreachable());
+
+  closing.abort();
+
+  await expect(waiting).rejects.toThrow(TooManyLoginsError);
+  await clock.advance(1_000);
+  expect(await slots.run({ source: 'A', user: 'z' }, async () => 'started')).toBe('started');
+});

@@ -40,7 +40,10 @@ test.each([
     },
     error: 'is not in org.apache.kafka.sasl.oauthbearer.allowed.urls',
   },
-  { settings: { ...signed, 'sasl.server.callback.handler.class': 'OAuthBearerValidatorCallbackHandler' }, error: 'needs sasl.oauthbearer.expected.issuer and sasl.oauthbearer.expected.audience.' },
+  {
+    settings: { ...signed, 'sasl.server.callback.handler.class': 'OAuthBearerValidatorCallbackHandler' },
+    error: 'needs sasl.oauthbearer.expected.issuer and sasl.oauthbearer.expected.audience.',
+  },
   { settings: { ...signed, ...anyAudience }, error: 'needs sasl.oauthbearer.expected.issuer.' },
   { settings: { ...signed, ...audience, 'sasl.oauthbearer.expected.issuer': ' ' }, error: 'needs sasl.oauthbearer.expected.issuer.' },
   { settings: { ...signed, ...issuer, ...anyIssuer }, error: 'needs sasl.oauthbearer.expected.audience.' },
