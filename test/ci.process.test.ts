@@ -160,7 +160,7 @@ describe.runIf(process.platform === 'linux')('the steps of .ci/run', () => {
     const runCampaigns = commands.flatMap((command) => /^npm run campaign (\S+)/.exec(command)?.[1] ?? []);
 
     expect(projects.filter((name) => !runProjects.some((pattern) => matchesGlob(name, pattern)))).toEqual([]);
-    expect([...runCampaigns, ...Object.keys(campaignsInTests)].sort()).toEqual(Object.keys(campaigns).sort());
+    expect([...new Set(runCampaigns), ...Object.keys(campaignsInTests)].sort()).toEqual(Object.keys(campaigns).sort());
     expect(Object.values(campaignsInTests).filter((path) => !existsSync(join(root, path)))).toEqual([]);
   });
 

@@ -29,6 +29,8 @@ interface SaslListener {
 export interface LoginOptions {
   /** Whether users come from elsewhere, such as `--init` or `--secure`. */
   readonly hasOtherUsers: boolean;
+  /** Whether `--secure` or `--join` adds a listener with SCRAM, which the settings do not show yet. */
+  readonly isSecured: boolean;
   readonly allowsUnsignedTokens: boolean;
 }
 
@@ -36,9 +38,14 @@ export interface LoginOptions {
  * Fills in `sasl.jaas.config` from a JAAS file and from Bitnami's variables.
  * @returns the passwords by user name that must be added to the cluster, because SCRAM does not read them from settings
  */
-export function fillLogins(setUp: SetUp, { hasOtherUsers, allowsUnsignedTokens }: LoginOptions): Map<string, string> {
+export function fillLogins(setUp: SetUp, { hasOtherUsers, isSecured, allowsUnsignedTokens }: LoginOptions): Map<string, string> {
   const listeners = saslListeners(setUp);
-  if (listeners.length === 0) return new Map();
+  if (listeners.length === 0) {
+    if (isSecured) return readBitnamiUsers(setUp);
+    if (setUp.secret('KAFKA_CLIENT_USERS') !== undefined)
+      setUp.notes.push('KAFKA_CLIENT_USERS has no effect without --secure or a listener with SASL.');
+    return new Map();
+  }
   const users = readBitnamiUsers(setUp);
   fillFromJaasFile(setUp, listeners, users.size > 0);
   const hasJaas = listeners.some((listener) => listener.mechanisms.some((mechanism) => listener.find(mechanism, 'sasl.jaas.config')));

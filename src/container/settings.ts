@@ -70,7 +70,7 @@ export function readContainerSettings(start: BrokerStart, disk: Disk): Container
   const formattedUsers = isContainer ? readFormattedUsers(disk) : [];
   const hasOtherUsers =
     secure || joins || formattedUsers.length > 0 || start.hasInitFile || setUp.variable('KAFKA_LITE_INIT') !== undefined;
-  const users = fillLogins(setUp, { hasOtherUsers, allowsUnsignedTokens: !isContainer || insecure });
+  const users = fillLogins(setUp, { hasOtherUsers, isSecured: secure || joins, allowsUnsignedTokens: !isContainer || insecure });
   const knowsQuorum = joins || start.hasPeers || setUp.get('controller.quorum.voters') || setUp.get('controller.quorum.bootstrap.servers');
   const zooKeeper = knowsQuorum ? undefined : checkZooKeeperBroker(setUp, hostName, isContainer);
   refuseInvalidValues(setUp);

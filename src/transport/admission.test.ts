@@ -62,7 +62,8 @@ test('if connections without a login exceed their budget, the largest are closed
   expect(countOpen(strangers)).toBe(16);
   expect(memory.unauthenticated.usedBytes).toBeLessThanOrEqual(memory.unauthenticated.limitBytes);
   expect(lines[0]).toContain('bytes before its login, and the memory for such connections is used up');
-  expect(requests).toHaveLength(1);
+  // The strangers have used up this tick of the scheduler.
+  await expect.poll(() => requests).toHaveLength(1);
 });
 
 test('idle connections count too, and the oldest ones make room for a new client', async () => {

@@ -386,7 +386,7 @@ export class BrokerConnection {
     if (this.#state === 'ready' && sasl === undefined && sentRequests > 0 && this.#inFlight.size === sentRequests)
       return new SecurityError(
         'ECONNRESET',
-        `${text} after the first request. It may require a login: set security.protocol and sasl.mechanism`,
+        `${text} after the first request. It may require a login: set security.protocol and sasl.mechanism. If it does not, it may be at max.connections`,
       );
     return new NetworkError('ECONNRESET', 'the broker closed the connection');
   }

@@ -100,6 +100,15 @@ test.each([
   expect(properties.get('listener.name.other.plain.sasl.jaas.config')?.match(/user_\w+/g) ?? []).toEqual(expected);
 });
 
+test('the users in KAFKA_CLIENT_USERS are added with --secure, and get a warning if no listener has logins', () => {
+  const environment = { KAFKA_CLIENT_USERS: 'one', KAFKA_CLIENT_PASSWORDS: 'x' };
+  const readWith = (secure: boolean) =>
+    readContainerSettings(brokerStartOf({ logLevel: 'info', secure }, { ...isolatedHost, environment }, memoryDisk()), memoryDisk());
+
+  expect(readWith(true).variables).toMatchObject({ users: new Map([['one', 'x']]), notes: [] });
+  expect(readWith(false).variables).toMatchObject({ users: new Map(), notes: [expect.stringContaining('has no effect')] });
+});
+
 test('the SCRAM login of a broker becomes a user only if the broker needed it in ZooKeeper', () => {
   const scram = {
     ...sasl,

@@ -31,7 +31,7 @@ export async function loadInit(
   );
   const { expected, isCertain } = size();
   try {
-    const described = readDescription({ users }, { disk, environment }, ['the environment']).users.map((user) => {
+    const described = readDescription({ users }, { disk, environment }, ['environment']).users.map((user) => {
       const formatted = settings.formattedUsers?.filter(({ name }) => name === user.name) ?? [];
       return { ...user, passwordsByMechanism: new Map(formatted.map(({ mechanism, password }) => [mechanism, password])) };
     });
