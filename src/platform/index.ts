@@ -87,6 +87,7 @@ export { releaseIdleMemory } from './node/tricks/release-idle-memory.ts';
 export { returnFreeMemory } from './node/tricks/return-free-memory.ts';
 export { returnLargeBuffers } from './node/tricks/return-large-buffers.ts';
 export type { Obstacle } from './node/tricks/trick.ts';
+export { joinUnreadParts } from './node/unread-parts.ts';
 export { type ByteRange, type ObjectStore, ObjectStoreError, type StoredObject } from './object-store.ts';
 export { directoryOf } from './paths.ts';
 export { PausedWorkLimit } from './paused-work-limit.ts';

@@ -40,9 +40,13 @@ export function createHttpServer(
   // Serve requests with an unknown Expect header. Node would respond with an empty 417.
   server.on('checkExpectation', addRequest);
   server.on('clientError', (error: MalformedRequest, socket) => {
-    if (error.code === 'ERR_HTTP_REQUEST_TIMEOUT' && hasStreamedBody(socket as Socket)) return;
-    const [, url = pipelines.get(socket)?.lastUrl ?? ''] = /^[A-Z]+ (\S+)/.exec(error.rawPacket?.toString('latin1', 0, 200) ?? '') ?? [];
-    rejectMalformedRequest(socket as Socket, error, apiOfUrl(url).problems);
+    const pipeline = pipelines.get(socket);
+    if (error.code === 'ERR_HTTP_REQUEST_TIMEOUT' && (hasStreamedBody(socket as Socket) || pipeline?.isHeldBack)) return;
+    const [, url = pipeline?.lastUrl ?? ''] = /^[A-Z]+ (\S+)/.exec(error.rawPacket?.toString('latin1', 0, 200) ?? '') ?? [];
+    const reject = () => rejectMalformedRequest(socket as Socket, error, apiOfUrl(url).problems);
+    const isClientWaiting = error.code?.startsWith('HPE_') && error.code !== 'HPE_INVALID_EOF_STATE';
+    if (isClientWaiting && pipeline !== undefined) pipeline.endWith(reject);
+    else reject();
   });
   return server;
 }

@@ -135,18 +135,47 @@ test.each([
   expect(await statusOf(headOf('POST /produce', `${as('alice:secret')}Content-Length: ${message.length}\r\n`) + message)).toBe(200);
 });
 
-test('a client that leaves during pipelined writes gives back all their memory', async () => {
+test.each([
+  { how: 'leaves', last: '' },
+  { how: 'sends CONNECT', last: headOf('CONNECT example.com:1') },
+])('a client that $how during pipelined writes gives back all their memory', async ({ last }) => {
   const { send, memory } = await start();
   const message = JSON.stringify({ topic: 'test', partition: 0, message: 'x'.repeat(10_000) });
   const write = headOf('POST /produce', `${as('alice:secret')}Content-Length: ${message.length}\r\n`) + message;
   const { socket, statuses } = send(headOf('GET /list-topics', as('alice:secret')));
   await expect.poll(() => statuses).toEqual([200]);
-  socket.push(headOf('GET /v1/topics/test/records?wait=60s', as('alice:secret')) + write.repeat(10));
-  await expect.poll(() => memory.http.usedBytes).toBeGreaterThan(100_000);
+  socket.push(headOf('GET /v1/topics/test/records?wait=60s', as('alice:secret')) + write.repeat(last === '' ? 10 : 3));
+  await expect.poll(() => memory.http.usedBytes).toBeGreaterThan(80_000);
 
-  socket.destroy();
+  if (last === '') socket.destroy();
+  else socket.push(last);
 
   await expect.poll(() => memory.http.usedBytes).toBe(0);
+});
+
+test('a body of tiny chunks that waits for its login needs no more memory than its bytes', async () => {
+  const { send, users } = await start();
+  users.wait = new Promise(() => {});
+  const head = headOf('POST /produce', `${as('guest:wrong')}Transfer-Encoding: chunked\r\n`);
+
+  const { socket } = send(head + '1\r\nx\r\n'.repeat(10_000));
+
+  await expect.poll(() => users.checks).toHaveLength(1);
+  const { incoming } = (socket as unknown as { parser: { incoming: { readableLength: number; readableBuffer: unknown[] } } }).parser;
+  expect(incoming.readableLength).toBe(10_000);
+  expect(incoming.readableBuffer.length).toBeLessThan(40);
+});
+
+test('a malformed request gets its error after the response to the write before it', async () => {
+  const { send } = await start();
+  const message = JSON.stringify({ topic: 'test', partition: 0, message: 'x' });
+  const { socket, statuses } = send(headOf('GET /list-topics', as('alice:secret')));
+  Object.assign(socket, { destroySoon() {} });
+  await expect.poll(() => statuses).toEqual([200]);
+
+  socket.push(`${headOf('POST /produce', `${as('alice:secret')}Content-Length: ${message.length}\r\n`)}${message}BAD\x01\r\n\r\n`);
+
+  await expect.poll(() => statuses).toEqual([200, 200, 400]);
 });
 
 test('at max.connections, idle connections without a login keep nobody out, and probes pass although users fill all places', async () => {

@@ -1,6 +1,6 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import type { Clock } from '#platform';
+import { type Clock, joinUnreadParts } from '#platform';
 import { connectionOf, type HttpConnection, type MemoryAccount } from '#transport';
 import { rememberOrder } from '../request/connection-order.ts';
 import { onResponseEnd } from '../request/response-end.ts';
@@ -33,7 +33,7 @@ export class PipelinedRequests {
   readonly #connection: HttpConnection | undefined;
   readonly #options: PipelineOptions;
   readonly #waiting: (readonly [IncomingMessage, ServerResponse])[] = [];
-  #inProgress = 0;
+  readonly #inProgress = new Set<ServerResponse>();
   /** The last request, until its body has arrived and its response was sent. */
   #lastRequest: IncomingMessage | undefined;
   /** The response to the last request, until it was sent. */
@@ -41,6 +41,7 @@ export class PipelinedRequests {
   /** Memory of what was parsed since the connection was last idle. */
   #parsedBytes = 0;
   #isHeldBack = false;
+  #isMalformed = false;
 
   /** Call it right after the HTTP server has got the socket. */
   constructor(socket: Socket, options: PipelineOptions) {
@@ -49,11 +50,25 @@ export class PipelinedRequests {
     this.#options = options;
     const [parse] = socket.listeners('data') as ((bytes: Buffer) => void)[];
     if (parse !== undefined) socket.off('data', parse).on('data', (bytes: Buffer) => this.#receive(bytes, parse));
+    socket.once('close', () => void options.clock.nextTurn().then(() => this.#abort()));
   }
 
   /** Whether the connection has requests that are being handled. */
   get isBusy(): boolean {
-    return this.#inProgress > 0;
+    return this.#inProgress.size > 0;
+  }
+
+  /** Whether received bytes wait for earlier requests. Then it is not the client's fault that a request is incomplete. */
+  get isHeldBack(): boolean {
+    return this.#isHeldBack;
+  }
+
+  /** Ignores all further bytes, and calls `reject` after the responses to all complete requests. The client matches them by their order. */
+  endWith(reject: () => void): void {
+    this.#isMalformed = true;
+    const last = [...this.#inProgress, ...this.#waiting.map(([, response]) => response)].findLast(({ req }) => req.complete);
+    if (last === undefined) reject();
+    else onResponseEnd(last, reject);
   }
 
   /** Called for each request whose headers are parsed. */
@@ -69,8 +84,9 @@ export class PipelinedRequests {
 
   #receive(bytes: Buffer, parse: (bytes: Buffer) => void): void {
     const socket = this.#socket;
-    for (let start = 0; start < bytes.length && !socket.destroyed; ) {
-      const isBody = this.#lastRequest?.complete === false;
+    for (let start = 0; start < bytes.length && !socket.destroyed && !this.#isMalformed; ) {
+      const request = this.#lastRequest;
+      const isBody = request?.complete === false;
       this.#isHeldBack = this.#waiting.length > 0 || !(isBody || this.#hasRoom());
       // Node pauses the socket if a body or a response is not read. Its parser must not get bytes then.
       if (this.#isHeldBack || socket.isPaused()) {
@@ -82,20 +98,23 @@ export class PipelinedRequests {
       // Node discards the rest of a body after the response.
       if (!isBody || this.isBusy) this.#parsedBytes += end - start;
       parse(bytes.subarray(start, end));
+      // Each chunk of a body becomes a Buffer.
+      if (request !== undefined) joinUnreadParts(request);
+      if (this.#lastRequest !== undefined) joinUnreadParts(this.#lastRequest);
       start = end;
     }
     this.#connection?.count(this.#parsedBytes);
   }
 
   #hasRoom(): boolean {
-    if (this.#inProgress === 0) return true;
+    if (!this.isBusy) return true;
     const user = this.#connection === undefined ? '' : this.#connection.user;
-    return user !== undefined && this.#inProgress < maxRequestsInProgress && !this.#options.memory.shareOf(user).isFull;
+    return user !== undefined && this.#inProgress.size < maxRequestsInProgress && !this.#options.memory.shareOf(user).isFull;
   }
 
   #start(request: IncomingMessage, response: ServerResponse): void {
     const connection = this.#connection;
-    this.#inProgress++;
+    this.#inProgress.add(response);
     onResponseEnd(response, () => this.#end(response));
     // Count the response a tick after it was written. By then, the system has taken all of it from a client that reads.
     if (connection !== undefined && connection.user === undefined)
@@ -103,8 +122,16 @@ export class PipelinedRequests {
     this.#options.handle(request, response);
   }
 
+  /** Ends the requests of a closed socket, if Node has not. It forgets them after a CONNECT request, and they would keep their memory. */
+  #abort(): void {
+    for (const response of this.#inProgress) {
+      response.req.destroy();
+      response.destroy().emit('close');
+    }
+  }
+
   #end(response: ServerResponse): void {
-    this.#inProgress--;
+    this.#inProgress.delete(response);
     if (this.#lastResponse === response) {
       this.#lastResponse = undefined;
       if (this.#lastRequest?.complete) this.#lastRequest = undefined;

@@ -12,6 +12,7 @@ import { toNetworkError } from './network-error.ts';
 import type { TlsServer } from './tls-server.ts';
 import { plainDescriptorOf, readDirectly, writeDirectly } from './tricks/direct-socket.ts';
 import { clearTimeout, setTimeout } from './tricks/real-timers.ts';
+import { keepUnreadPartsJoined } from './unread-parts.ts';
 
 /** A connection that uses a Node socket. The socket must have been created with `allowHalfOpen`. */
 export class NodeConnection extends ConnectionEvents implements Connection {
@@ -182,6 +183,7 @@ export class NodeConnection extends ConnectionEvents implements Connection {
   };
 
   #listen(socket: Socket): void {
+    keepUnreadPartsJoined(socket);
     socket.on('end', this.#onEnd);
     socket.on('drain', this.#onDrain);
     socket.on('error', this.#onError);

@@ -1,0 +1,32 @@
+import type { Readable } from 'node:stream';
+
+/** Number of parts that may wait in a stream. */
+const maxParts = 32;
+
+/**
+ * Joins the parts that wait in a stream of bytes. Node limits only their total size, but each needs more than 200 bytes of memory. So a
+ * client that sends one byte at a time could fill 13 MB with each stream that nobody reads.
+ */
+export function joinUnreadParts(stream: Readable): void {
+  if (stream.readableLength <= maxParts) return;
+  // The parts that were read are null, and come first.
+  const slots = (stream as { readableBuffer?: unknown }).readableBuffer;
+  if (!Array.isArray(slots) || !Buffer.isBuffer(slots.at(-maxParts - 1))) return;
+  const parts: Buffer[] = slots.splice(slots.lastIndexOf(null) + 1);
+  // A slice of Node's pool would keep the whole pool alive.
+  const joined = Buffer.allocUnsafeSlow(parts.reduce((sum, { length }) => sum + length, 0));
+  let at = 0;
+  for (const part of parts) at += part.copy(joined, at);
+  slots.push(joined);
+}
+
+/** Applies {@link joinUnreadParts} whenever the stream receives bytes. */
+export function keepUnreadPartsJoined(stream: Readable): void {
+  stream.push = pushAndJoin;
+}
+
+function pushAndJoin(this: Readable, part: unknown, encoding?: BufferEncoding): boolean {
+  const wantsMore = (Object.getPrototypeOf(this) as Readable).push.call(this, part, encoding);
+  joinUnreadParts(this);
+  return wantsMore;
+}
