@@ -33,7 +33,7 @@ export class PipelinedRequests {
   readonly #connection: HttpConnection | undefined;
   readonly #options: PipelineOptions;
   readonly #waiting: (readonly [IncomingMessage, ServerResponse])[] = [];
-  readonly #inProgress = new Set<ServerResponse>();
+  readonly #inProgress: ServerResponse[] = [];
   /** The last request, until its body has arrived and its response was sent. */
   #lastRequest: IncomingMessage | undefined;
   /** The response to the last request, until it was sent. */
@@ -55,7 +55,7 @@ export class PipelinedRequests {
 
   /** Whether the connection has requests that are being handled. */
   get isBusy(): boolean {
-    return this.#inProgress.size > 0;
+    return this.#inProgress.length > 0;
   }
 
   /** Whether received bytes wait for earlier requests. Then it is not the client's fault that a request is incomplete. */
@@ -109,12 +109,12 @@ export class PipelinedRequests {
   #hasRoom(): boolean {
     if (!this.isBusy) return true;
     const user = this.#connection === undefined ? '' : this.#connection.user;
-    return user !== undefined && this.#inProgress.size < maxRequestsInProgress && !this.#options.memory.shareOf(user).isFull;
+    return user !== undefined && this.#inProgress.length < maxRequestsInProgress && !this.#options.memory.shareOf(user).isFull;
   }
 
   #start(request: IncomingMessage, response: ServerResponse): void {
     const connection = this.#connection;
-    this.#inProgress.add(response);
+    this.#inProgress.push(response);
     onResponseEnd(response, () => this.#end(response));
     // Count the response a tick after it was written. By then, the system has taken all of it from a client that reads.
     if (connection !== undefined && connection.user === undefined)
@@ -124,14 +124,14 @@ export class PipelinedRequests {
 
   /** Ends the requests of a closed socket, if Node has not. It forgets them after a CONNECT request, and they would keep their memory. */
   #abort(): void {
-    for (const response of this.#inProgress) {
+    for (const response of [...this.#inProgress]) {
       response.req.destroy();
       response.destroy().emit('close');
     }
   }
 
   #end(response: ServerResponse): void {
-    this.#inProgress.delete(response);
+    this.#inProgress.splice(this.#inProgress.indexOf(response), 1);
     if (this.#lastResponse === response) {
       this.#lastResponse = undefined;
       if (this.#lastRequest?.complete) this.#lastRequest = undefined;
