@@ -10,6 +10,7 @@ import { LeaderCandidateChecker } from './leader-candidates.ts';
 import { MetadataImageWatcher } from './metadata-image-watcher.ts';
 import { OneLeaderPerEpochChecker } from './one-leader-per-epoch.ts';
 import { OneVotePerEpochChecker } from './one-vote-per-epoch.ts';
+import { PlannedChangeChecker } from './planned-changes.ts';
 
 /** The checkers that run after every event of a simulated cluster. */
 export class RunningCheckers {
@@ -33,7 +34,8 @@ export class RunningCheckers {
   }) {
     const { timeline, mayLose, cluster } = options;
     const candidates = mayLose ? [] : [new LeaderCandidateChecker(cluster, this.committed)];
-    this.images = new MetadataImageWatcher(timeline, [new IsrAndElrChecker(), ...candidates]);
+    const plannedChanges = mayLose ? [] : [new PlannedChangeChecker(cluster)];
+    this.images = new MetadataImageWatcher(timeline, [new IsrAndElrChecker(), ...candidates, ...plannedChanges]);
     const partitions = new HighWatermarkChecker({ committed: this.committed, latestImage: () => this.images.latest, mayLose });
     this.observers = [
       this.leaders,
@@ -41,6 +43,7 @@ export class RunningCheckers {
       new CommittedMetadataChecker(),
       this.images,
       partitions,
+      ...plannedChanges,
       ...(options.areLogsIntact ? [new IntactLogsChecker(options.hasOlderHints ?? false), new FlushedRecordsChecker()] : []),
     ];
   }

@@ -56,7 +56,7 @@ export const carelessMutants: Readonly<Record<string, Mutant>> = {
   },
   'shutdown-does-not-drain': {
     breaks: 'a leader appends records until its controlled shutdown is complete',
-    plant: () => replaceMethod(ReplicaManager.prototype, 'drain', () => async () => {}),
+    plant: () => replaceMethod(ReplicaManager.prototype, 'handOverAll', () => async () => {}),
   },
   'identity-checked-once': {
     breaks: 'a broker that has started ignores the claim of another cluster',
@@ -88,7 +88,7 @@ export const carelessMutants: Readonly<Record<string, Mutant>> = {
   },
   'shorter-log-keeps-leading': {
     breaks: 'a leader that has lost records without a trace keeps the partition, although a follower has them',
-    plant: () => replaceMethod(Leader.prototype, 'considerSuccessor', () => () => {}),
+    plant: () => replaceMethod(Leader.prototype, 'considerReplacement', () => () => {}),
   },
   'truncation-erases': {
     breaks: 'a follower deletes the records above its high watermark that the leader lacks',

@@ -1,9 +1,10 @@
 import { type MetadataImage, MetadataLoader } from '#metadata';
 import { batchesIn, crc32c } from '#protocol';
-import { Partition } from '#replication';
+import { Partition, ReplicaManager } from '#replication';
 import { PartitionLog } from '#storage';
 import { CachedPartition, CachedPartitions } from '../../src/broker/fetch/cached-partitions.ts';
 import { Follower } from '../../src/replication/follower.ts';
+import { Handover, type HandoverFacts } from '../../src/replication/handover.ts';
 import { IsrState } from '../../src/replication/isr-state.ts';
 import { type FollowerFetch, Leader, type LogOffsets } from '../../src/replication/leader.ts';
 import type { AppendResult } from '../../src/replication/partition.ts';
@@ -41,6 +42,40 @@ export const replicationMutants: Readonly<Record<string, Mutant>> = {
           },
       );
     },
+  },
+  'handover-does-not-wait': {
+    breaks: 'a leader hands over before its successor has all records',
+    plant() {
+      replaceMethod(
+        Leader.prototype,
+        'advanceHandover',
+        (advance) =>
+          function (this: Leader, { logEndOffset }: LogOffsets, ...rest: unknown[]) {
+            return advance.call(this, { logEndOffset, flushedOffset: logEndOffset, highWatermark: logEndOffset }, ...rest);
+          },
+      );
+    },
+  },
+  'handover-accepts-records': {
+    breaks: 'a leader acknowledges uncommitted records after it has proposed its successor',
+    plant: () => replaceGetter(Leader.prototype, 'handover', () => () => undefined),
+  },
+  'handover-is-never-cancelled': {
+    breaks: 'an optional handover refuses records until its successor has caught up',
+    plant() {
+      replaceMethod(
+        Handover.prototype,
+        'advance',
+        (advance) =>
+          function (this: Handover, facts: HandoverFacts, now: number) {
+            advance.call(this, { ...facts, urgency: 'stop' }, now);
+          },
+      );
+    },
+  },
+  'damage-is-not-reported': {
+    breaks: 'a leader that cannot repair its damage keeps the partition',
+    plant: () => replaceMethod(ReplicaManager.prototype, 'describeDamageChanges', () => () => []),
   },
   'commit-alone': {
     breaks: 'the high watermark is the flushed offset of the leader, whatever the followers have',

@@ -23,7 +23,14 @@ export const testWitnesses: Readonly<Record<string, TestWitness>> = {
     failsWith: 'AssertionError',
   },
   'shutdown-does-not-drain': { file: 'simulator/scenarios/identity.test.ts', name: 'clean restarts', failsWith: 'AssertionError' },
-  // In a cluster, the handover to a longer log hides this bug.
+  'handover-accepts-records': { file: 'simulator/scenarios/handovers.test.ts', name: 'without a response to its', failsWith: 'P17' },
+  'handover-is-never-cancelled': {
+    file: 'simulator/scenarios/handovers.test.ts',
+    name: 'whose successor lags',
+    failsWith: 'AssertionError',
+  },
+  'damage-is-not-reported': { file: 'simulator/scenarios/handovers.test.ts', name: 'a damaged leader', failsWith: 'Error' },
+  // In a cluster, the step-down for a longer log hides this bug.
   'loss-per-broker': {
     file: 'src/storage/recovery/missing-files.test.ts',
     name: 'counts as a loss of that partition',

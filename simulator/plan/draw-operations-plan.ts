@@ -162,7 +162,7 @@ function drawConfiguration(generator: FaultGenerator): Configuration {
 function drawWorkload(generator: FaultGenerator, founders: number): Workload {
   const { random } = generator;
   const others = ['acks-all', 'follower', 'looker', 'http-producer', 'embedded-producer', 'cli-producer'] as const;
-  const kinds: ClientKind[] = ['idempotent', generator.chooseOne(others)];
+  const kinds: ClientKind[] = ['idempotent', generator.chooseOne(others), 'acks-1'];
   const acts: AdminAction[] = random.chance(0.4) ? ['delete-topic', 'create-anew', 'create-anew', 'create-again'] : [];
   acts.push(...(['add-partitions', 'alter-min-isr', 'delete-records'] as const).filter(() => random.chance(0.2)));
   return {

@@ -62,6 +62,7 @@ class LifecycleTest {
       mayVote: true,
       lostPartitions: [],
       logPositions: () => [],
+      damageChanges: () => [],
       isRetired: () => this.isRetired,
       features: [{ name: 'metadata.version', minSupportedVersion: 7, maxSupportedVersion: 33 }],
       previousBrokerEpoch: 42n,

@@ -98,10 +98,10 @@ export class IsrChanges {
 
 function groupByTopic(proposals: ReadonlyMap<Partition, IsrProposal>): AlterPartitionRequestInput['topics'] {
   const topics = new Map<string, AlterPartitionRequestInput['topics'][number]['partitions'][number][]>();
-  for (const [{ topicId, index }, { leaderEpoch, partitionEpoch, isr }] of proposals) {
+  for (const [{ topicId, index }, { isr, ...proposal }] of proposals) {
     const partitions = topics.get(topicId) ?? [];
     topics.set(topicId, partitions);
-    partitions.push({ partitionIndex: index, leaderEpoch, partitionEpoch, newIsrWithEpochs: [...isr] });
+    partitions.push({ partitionIndex: index, ...proposal, newIsrWithEpochs: [...isr] });
   }
   return [...topics].map(([topicId, partitions]) => ({ topicId, partitions }));
 }

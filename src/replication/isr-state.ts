@@ -20,6 +20,8 @@ export interface IsrProposal {
   /** Partition epoch of the ISR that this proposal replaces. */
   readonly partitionEpoch: number;
   readonly isr: readonly InSyncReplica[];
+  /** Set if the proposal ends a handover, and keeps the ISR: the next leader, or -1 to cancel. */
+  readonly successor?: number;
 }
 
 /**
@@ -59,9 +61,9 @@ export class IsrState {
     return this.#maximalIsr;
   }
 
-  propose(leaderEpoch: number, isr: readonly InSyncReplica[]): IsrProposal {
+  propose(leaderEpoch: number, isr: readonly InSyncReplica[], handover: { successor?: number } = {}): IsrProposal {
     assert(this.#proposal === undefined, 'only one ISR change may be pending');
-    const proposal = { leaderEpoch, partitionEpoch: this.#committed.partitionEpoch, isr };
+    const proposal = { leaderEpoch, partitionEpoch: this.#committed.partitionEpoch, isr, ...handover };
     this.#proposal = proposal;
     this.#maximalIsr = [...new Set([...this.#committed.isr, ...isr.map(({ brokerId }) => brokerId)])];
     return proposal;

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
-import { compareLogPositions, type LogPosition } from '#metadata';
+import { compareLogPositions, type LogPosition, type PartitionImage } from '#metadata';
 import { type FollowerFetchSession, FollowerProgress } from './follower-progress.ts';
+import { Handover, type Urgency } from './handover.ts';
 import { type CommittedIsr, type InSyncReplica, type IsrProposal, IsrState } from './isr-state.ts';
 
 /** Leader epoch, replicas and ISR of a partition that this broker leads. */
-export interface Leadership extends CommittedIsr {
+export interface Leadership extends CommittedIsr, Partial<Pick<PartitionImage, 'successor' | 'removingReplicas' | 'damagedReplicas'>> {
   readonly partition: number;
   readonly leaderEpoch: number;
   readonly replicas: readonly number[];
@@ -45,6 +46,8 @@ export interface LeaderContext {
   mayJoinIsr(brokerId: number, brokerEpoch?: bigint): boolean;
   /** Whether this broker's session with the controller is active, so that no other broker takes over its partitions. */
   hasBrokerSession(): boolean;
+  /** See `ReplicaManager.handOverAll`. */
+  isStopping?(): boolean;
   /** Whether a partition with this ISR needs a follower with a slow disk; undefined if the follower's disk is not slow. */
   slowReplicaRole(brokerId: number, partition: number, isr: readonly number[]): 'needed' | 'spare' | undefined;
   /** Returns the value of min.insync.replicas for a partition of this topic. */
@@ -80,12 +83,15 @@ export class Leader {
   readonly #isr: IsrState;
   readonly #followers = new Map<number, FollowerProgress>();
   readonly #uncleanLeaderEpoch: number;
-  /** A follower with a more recent log, and the time of its last fetch; see {@link considerSuccessor}. */
-  #successor: (InSyncReplica & { readonly at: number }) | undefined;
-  /** False after the controller has rejected a handover in this epoch. */
-  #mayHandOver = true;
+  /** A follower with a more recent log, and the time of its last fetch; see {@link considerReplacement}. */
+  #replacement: (InSyncReplica & { readonly at: number }) | undefined;
+  /** False after the controller has rejected an ISR without this leader. */
+  #mayStepDown = true;
   /** Since when this leader has seen without a break that all its followers are silent, although the controller hears them. */
   #unreachableSince: number | undefined;
+  /** The metadata that asks for a handover. */
+  #plan: Leadership | undefined;
+  #handover: Handover | undefined;
 
   constructor(leadership: Leadership, startOffset: bigint, context: LeaderContext, now: number) {
     this.epoch = leadership.leaderEpoch;
@@ -94,7 +100,7 @@ export class Leader {
     this.startOffset = startOffset;
     this.#context = context;
     this.#isr = new IsrState(leadership);
-    this.#updateFollowers(leadership.replicas, now);
+    this.update(leadership, now);
   }
 
   get isr(): readonly number[] {
@@ -113,14 +119,19 @@ export class Leader {
     return this.#isr.proposal;
   }
 
+  /** Undefined unless a change of the leader is planned; see {@link advanceHandover}. */
+  get handover(): Handover | undefined {
+    return this.#handover;
+  }
+
   /** Whether the ISR has at least min.insync.replicas members. */
   get hasEnoughReplicas(): boolean {
     return this.#isr.isr.length >= this.#context.minInsyncReplicas(this.#partition);
   }
 
-  /** The follower to which this leader is about to hand the partition over. It must keep its log, so its fetches fail. */
-  get successorId(): number | undefined {
-    return this.#successor?.brokerId;
+  /** The follower for which this leader is about to step down. It must keep its log, so its fetches fail. */
+  get replacementId(): number | undefined {
+    return this.#replacement?.brokerId;
   }
 
   /** Whether {@link proposeShrinkage} suspects that no follower can connect, and should be called again soon. */
@@ -150,19 +161,23 @@ export class Leader {
   update(leadership: Leadership, now: number): boolean {
     assert(leadership.leaderEpoch === this.epoch, 'the epoch of a Leader cannot change; create a new Leader for each leader epoch');
     this.#updateFollowers(leadership.replicas, now);
-    return this.#isr.applyCommittedIsr(leadership);
+    const hasChanged = this.applyAcceptedIsr(leadership);
+    if (leadership.partitionEpoch === this.partitionEpoch) this.#plan = (leadership.successor ?? -1) === -1 ? undefined : leadership;
+    return hasChanged;
   }
 
   /** Applies the controller's response to an ISR change. @returns whether the ISR changed */
   applyAcceptedIsr(committed: CommittedIsr): boolean {
+    // The controller now rejects the proposal of a handover, however late it arrives. The metadata says whether another one is needed.
+    if (committed.partitionEpoch > this.partitionEpoch && this.proposal?.successor !== undefined) this.#plan = this.#handover = undefined;
     return this.#isr.applyCommittedIsr(committed);
   }
 
   /** Called when the controller has definitely rejected an ISR change. */
   dropRejectedIsr(): void {
     if (this.#isr.proposal?.isr.every(({ brokerId }) => brokerId !== this.#context.nodeId)) {
-      this.#mayHandOver = false;
-      this.#successor = undefined;
+      this.#mayStepDown = false;
+      this.#replacement = undefined;
     }
     this.#isr.dropProposal();
   }
@@ -177,26 +192,65 @@ export class Leader {
   }
 
   /**
-   * Decides whether to hand over to a follower whose log is more recent. A log that was restored from a disk snapshot lacks records, and
+   * Decides whether to step down for a follower whose log is more recent. A log that was restored from a disk snapshot lacks records, and
    * only a comparison can show that. The follower must be in the ISR or ELR, have all records of this leader, or have a high watermark
    * above this leader's log end offset.
    * @param own where the log of this leader ended at its election. Nothing above that may be committed yet
    */
-  considerSuccessor(fetch: FollowerFetch, own: LogPosition, now: number): void {
+  considerReplacement(fetch: FollowerFetch, own: LogPosition, now: number): void {
     const { replicaId: brokerId, brokerEpoch, lastFetchedEpoch: lastEpoch, fetchOffset: logEndOffset, highWatermark = 0n } = fetch;
-    if (!this.#mayHandOver || lastEpoch < this.#uncleanLeaderEpoch || compareLogPositions({ lastEpoch, logEndOffset }, own) <= 0) return;
+    if (!this.#mayStepDown || lastEpoch < this.#uncleanLeaderEpoch || compareLogPositions({ lastEpoch, logEndOffset }, own) <= 0) return;
     const provesLoss = highWatermark > own.logEndOffset && highWatermark <= logEndOffset;
     const hasAllOfOwn = (fetch.commonEndOffset ?? -1n) >= own.logEndOffset;
-    if (provesLoss || hasAllOfOwn || this.#isr.isEligible(brokerId)) this.#successor = { brokerId, brokerEpoch, at: now };
+    if (provesLoss || hasAllOfOwn || this.#isr.isEligible(brokerId)) this.#replacement = { brokerId, brokerEpoch, at: now };
   }
 
-  /** Proposes an ISR with only the successor, as soon as the controller can elect it. Gives up on a successor that no longer fetches. */
-  proposeHandover(now: number): IsrProposal | undefined {
-    if (this.#successor === undefined || this.#isr.proposal !== undefined) return undefined;
-    const { brokerId, brokerEpoch, at } = this.#successor;
-    if (now - at > this.#context.maxSilenceMs) this.#successor = undefined;
+  /** Proposes an ISR with only the replacement, as soon as the controller can elect it. Gives up on a replacement that no longer fetches. */
+  proposeReplacement(now: number): IsrProposal | undefined {
+    if (this.#replacement === undefined || this.#isr.proposal !== undefined) return undefined;
+    const { brokerId, brokerEpoch, at } = this.#replacement;
+    if (now - at > this.#context.maxSilenceMs) this.#replacement = undefined;
     else if (this.#context.mayJoinIsr(brokerId, brokerEpoch)) return this.#isr.propose(this.epoch, [{ brokerId, brokerEpoch }]);
     return undefined;
+  }
+
+  /** Starts, continues or ends the handover that the metadata or a stop asks for. @returns the proposal that ends it */
+  advanceHandover(log: LogOffsets, hasWaitingProducers: boolean, now: number): IsrProposal | undefined {
+    const urgency = this.#findUrgency();
+    if (urgency === undefined) return (this.#handover = undefined);
+    const handover = (this.#handover ??= new Handover(now));
+    const successors = urgency === 'stop' ? this.isr.filter((id) => this.#followers.has(id)) : [this.#plan!.successor!];
+    const successor = successors.find((id) => this.isr.includes(id) && this.#hasAllRecords(id, log));
+    const lagMs = successor === undefined ? (this.#followers.get(successors[0]!)?.lagMs(log.logEndOffset, now) ?? Infinity) : 0;
+    const isIdle = this.proposal === undefined;
+    const canPropose = isIdle && successor !== undefined;
+    handover.advance({ urgency, lagMs, canPropose, isDrained: this.isDrained(log), hasWaitingProducers }, now);
+    if (isIdle && handover.state === 'cancelled') return this.#propose(this.isr, { successor: -1 });
+    return canPropose && handover.state === 'proposed' ? this.#propose(this.isr, { successor }) : undefined;
+  }
+
+  /** Whether every replica that the controller could elect has all records, and no write waits for them. */
+  isDrained(log: LogOffsets): boolean {
+    return this.hasEnoughReplicas ? log.highWatermark === log.logEndOffset : this.maximalIsr.every((id) => this.#hasAllRecords(id, log));
+  }
+
+  /** Whether a follower in the ISR still fetches, so that a handover can succeed. */
+  hasLiveSuccessor(now: number): boolean {
+    return this.maximalIsr.some((id) => this.#followers.has(id) && !this.#isSilent(id, now));
+  }
+
+  #findUrgency(): Urgency | undefined {
+    const { nodeId } = this.#context;
+    if (this.#followers.size > 0 && this.#context.isStopping?.()) return 'stop';
+    if (this.#plan === undefined) return undefined;
+    const { removingReplicas = [], damagedReplicas = [] } = this.#plan;
+    const isSlow = this.#context.slowReplicaRole(nodeId, this.#partition, this.isr) !== undefined;
+    return isSlow || removingReplicas.includes(nodeId) || damagedReplicas.includes(nodeId) ? 'required' : 'optional';
+  }
+
+  /** @param id a member of the maximal ISR */
+  #hasAllRecords(id: number, { highWatermark, logEndOffset }: LogOffsets): boolean {
+    return highWatermark === logEndOffset || (this.#followers.get(id)?.logEndOffset ?? logEndOffset) >= logEndOffset;
   }
 
   /** Called before records are appended at `endOffset`; see {@link FollowerProgress.beforeAppend}. */
@@ -239,7 +293,7 @@ export class Leader {
     const staying = isr.filter(stays);
     const isWritable = staying.length >= this.#context.minInsyncReplicas(this.#partition);
     const cutOff = isr.filter((id) => !stays(id) && !hasLostRecords(id) && this.#isSilent(id, now) && this.#context.mayJoinIsr(id));
-    if (isWritable || cutOff.length === 0 || !this.#mayHandOver) return this.#propose(staying);
+    if (isWritable || cutOff.length === 0 || !this.#mayStepDown) return this.#propose(staying);
     return this.#propose([...staying.filter((id) => id !== this.#context.nodeId), ...cutOff]);
   }
 
@@ -249,7 +303,7 @@ export class Leader {
    * (P8, KIP-966).
    */
   committedOffset(log: LogOffsets, now: number): bigint | undefined {
-    if (!this.hasEnoughReplicas || this.#successor !== undefined) return undefined;
+    if (!this.hasEnoughReplicas || this.#replacement !== undefined) return undefined;
     let offset = log.flushedOffset;
     const { maximalIsr } = this.#isr;
     for (const [id, progress] of this.#followers) {
@@ -297,7 +351,7 @@ export class Leader {
     // A follower that has never fetched may still be creating its log.
     const isCutOff = (id: number) => this.#isSilent(id, now) && this.#followers.get(id)!.logEndOffset >= 0n && context.mayJoinIsr(id);
     const canTakeOver = others.every(isCutOff) && others.length >= Math.max(2, context.minInsyncReplicas(this.#partition));
-    if (!canTakeOver || !this.#mayHandOver || !context.hasBrokerSession()) {
+    if (!canTakeOver || !this.#mayStepDown || !context.hasBrokerSession()) {
       this.#unreachableSince = undefined;
       return false;
     }
@@ -311,14 +365,14 @@ export class Leader {
     return now - (this.#followers.get(id)?.lastContactAt ?? now) > forMs;
   }
 
-  #propose(isr: readonly number[]): IsrProposal {
+  #propose(isr: readonly number[], handover?: { successor: number }): IsrProposal {
     const members = isr.map(
       (brokerId): InSyncReplica => ({
         brokerId,
         brokerEpoch: brokerId === this.#context.nodeId ? this.#context.brokerEpoch() : (this.#followers.get(brokerId)?.brokerEpoch ?? -1n),
       }),
     );
-    return this.#isr.propose(this.epoch, members);
+    return this.#isr.propose(this.epoch, members, handover);
   }
 
   #updateFollowers(replicas: readonly number[], now: number): void {

@@ -11,6 +11,7 @@ import {
   type TimestampedOffset,
 } from '#storage';
 import { Follower } from './follower.ts';
+import type { Handover } from './handover.ts';
 import type { HighWatermarkHold } from './high-watermark-hold.ts';
 import type { CommittedIsr, IsrProposal } from './isr-state.ts';
 import { type FollowerFetch, Leader, type LeaderContext, type Leadership } from './leader.ts';
@@ -32,6 +33,16 @@ export interface AppendResult {
    * records.
    */
   readonly committed: Promise<void> | undefined;
+}
+
+/** Refuses records during a handover. Delay the response until `ended`, so that the producer needs only one retry, at the new leader. */
+export class HandoverError extends KafkaError {
+  readonly ended: Promise<void> | undefined;
+
+  constructor(name: string, ended: Promise<void> | undefined) {
+    super('NOT_LEADER_OR_FOLLOWER', `this broker is handing ${name} over to another replica`);
+    this.ended = ended;
+  }
 }
 
 /** The leader and the leader epoch that a replica follows. */
@@ -62,8 +73,6 @@ export interface PartitionDependencies extends LeaderContext {
   readonly traffic: TopicTraffic;
   readonly highWatermarks?: HighWatermarkHold;
   readonly tiering?: TieringDependencies | undefined;
-  /** See `ReplicaManager.drain`. */
-  isDraining?(): boolean;
   /** Why this broker accepts no records for a partition that it leads; undefined if it does. */
   explainReadOnly?: ((partition: Partition, step: 'append' | 'acknowledge') => string | undefined) | undefined;
   /** Whether `brokerEpoch` is the epoch of the current broker registration in the metadata. */
@@ -96,6 +105,8 @@ export class Partition {
   #leader: Leader | undefined;
   #following: Follower | undefined;
   #tier: TieredLog | undefined;
+  /** Set while refused producers wait for the end of a handover. */
+  #pauseEnded: PromiseWithResolvers<void> | undefined;
   /** Number of DeleteRecords requests that have not raised the log start offset yet. */
   #runningDeletions = 0;
   /**
@@ -231,6 +242,7 @@ export class Partition {
     assert(leaderEpoch >= previousEpoch, `${this.name}: leader epoch decreased from ${previousEpoch} to ${leaderEpoch}`);
     if (this.#leader?.epoch === leaderEpoch) {
       if (this.#leader.update(leadership, this.#now())) this.#handleIsrChange();
+      this.advanceHandover();
       return;
     }
     const roleChange = ++this.#roleChanges;
@@ -245,6 +257,7 @@ export class Partition {
     }
     this.#leader = new Leader(leadership, this.log.logEndOffset, this.#host, this.#now());
     this.#raiseHighWatermark();
+    this.advanceHandover();
     this.#host.leadershipChanged?.(this, leaderEpoch);
     this.changes.notifyAll();
   }
@@ -280,6 +293,7 @@ export class Partition {
     if (this.#leader !== undefined) {
       this.#trust.stopLeading(this.#leader.epoch, this.acknowledgedEndOffset);
       this.#leader = undefined;
+      this.advanceHandover();
       this.#host.leadershipChanged?.(this, undefined);
       this.#createdWrites?.fail(() => new KafkaError('NOT_LEADER_OR_FOLLOWER', `this broker is no longer the leader of ${this.name}`));
     }
@@ -469,29 +483,52 @@ export class Partition {
     else if (fetchOffset < this.highWatermark) this.#shrinkIsr();
     this.#raiseHighWatermark();
     this.#completeDeletions();
+    if (leader.handover !== undefined) this.advanceHandover();
   }
 
   /** @throws KafkaError NOT_LEADER_OR_FOLLOWER if this broker is not the leader, or if broker `brokerId` has no replica */
   checkFollower(brokerId: number): void {
     this.checkLeader(-1);
     this.#assertHasReplica(brokerId);
-    if (this.#leader!.successorId === brokerId)
+    if (this.#leader!.replacementId === brokerId)
       throw new KafkaError('OFFSET_NOT_AVAILABLE', `broker ${brokerId} has more records of ${this.name}, and is about to lead it`);
   }
 
-  /** Hands the partition over if a follower has records that this unverified log has lost. @throws KafkaError as {@link checkFollower} */
+  /** Steps down if a follower has records that this unverified log has lost. @throws KafkaError as {@link checkFollower} */
   #compareLogs(fetch: FollowerFetch): void {
     const { replicaId, fetchOffset, lastFetchedEpoch } = fetch;
     if (fetchOffset <= this.log.logEndOffset && findDivergingEpoch(this, lastFetchedEpoch, fetchOffset) === undefined) return;
     const electedAt = this.#trust.positionToBeat(lastFetchedEpoch);
-    if (electedAt !== undefined) this.#leader!.considerSuccessor(fetch, electedAt, this.#now());
-    this.#handOver();
+    if (electedAt !== undefined) this.#leader!.considerReplacement(fetch, electedAt, this.#now());
+    this.#stepDown();
     this.checkFollower(replicaId);
   }
 
-  #handOver(): void {
-    const handover = this.#leader?.proposeHandover(this.#now());
-    if (handover !== undefined) this.#propose(handover, 'a follower has records that this leader lacks');
+  #stepDown(): void {
+    const replacement = this.#leader?.proposeReplacement(this.#now());
+    if (replacement !== undefined) this.#propose(replacement, 'a follower has records that this leader lacks');
+  }
+
+  /** Starts or continues a planned change of the leader; see `handover.ts`. Call it after each event that can affect one. */
+  advanceHandover(): void {
+    const now = this.#now();
+    const proposal = this.#leader?.advanceHandover(this.log, this.hasWaitingProducers, now);
+    if (proposal?.successor === -1) this.#host.logger.info({ partition: this.name }, 'cancelling a handover: an in-sync replica lags');
+    if (proposal !== undefined) this.#host.proposeIsr(this, proposal);
+    if (this.#leader?.handover?.isPausing(now)) return;
+    this.#pauseEnded?.resolve();
+    this.#pauseEnded = undefined;
+  }
+
+  /**
+   * @returns the acks with which a batch is appended during a handover. If the controller may already have elected the successor, only a
+   * committed record is safe
+   * @throws HandoverError
+   */
+  #admitDuring(handover: Handover, acks: number): number {
+    const now = this.#now();
+    if (!handover.refusesRecords(now)) return handover.state === 'proposed' && acks === 1 ? -1 : acks;
+    throw new HandoverError(this.name, handover.isPausing(now) ? (this.#pauseEnded ??= Promise.withResolvers()).promise : undefined);
   }
 
   #assertHasReplica(brokerId: number): void {
@@ -554,10 +591,11 @@ export class Partition {
   tick(): void {
     this.#createdWrites?.expire(this.#now());
     if (this.hasWaitingProducers && this.hasLostLease) this.#writes().producers.fail(this.#lostLeaseError());
-    this.#handOver();
+    this.#stepDown();
     // A follower that is about to join the ISR limits the high watermark only for some time, so check again periodically.
     if (this.highWatermark < this.log.logEndOffset) this.#raiseHighWatermark();
     this.#shrinkIsr();
+    this.advanceHandover();
   }
 
   /**
@@ -570,6 +608,7 @@ export class Partition {
     this.#roleChanges++;
     const hasLed = this.#leader !== undefined;
     this.#leader = undefined;
+    this.advanceHandover();
     if (hasLed) this.#host.leadershipChanged?.(this, undefined);
     this.#stopFollowing();
     this.#createdWrites?.fail(() => error);
@@ -578,7 +617,7 @@ export class Partition {
 
   #append(
     records: Buffer | RecordBatch,
-    acks: number,
+    requestedAcks: number,
     timeoutMs: number | undefined,
     origin: AppendOptions['origin'],
     transactionVersion: number,
@@ -586,8 +625,7 @@ export class Partition {
     this.checkLeader();
     const leader = this.#leader!;
     if (this.hasLostLease) throw this.#lostLeaseError();
-    if (leader.isr.length > 1 && this.#host.isDraining?.())
-      throw new KafkaError('NOT_LEADER_OR_FOLLOWER', `this broker is shutting down, and hands ${this.name} over`);
+    const acks = leader.handover === undefined ? requestedAcks : this.#admitDuring(leader.handover, requestedAcks);
     const readOnly = this.#host.explainReadOnly?.(this, 'append');
     if (readOnly !== undefined) throw new KafkaError('NOT_ENOUGH_REPLICAS', readOnly);
     // Even a transaction marker would take the offset of a restored record. Producers and coordinators retry after this error.
@@ -669,7 +707,7 @@ export class Partition {
     const { logger, nodeId } = this.#host;
     const fields = { partition: this.name, isr: proposal.isr.map(({ brokerId }) => brokerId) };
     if (fields.isr.includes(nodeId)) logger.info(fields, `changing the ISR: ${why}`);
-    else logger.warn(fields, `handing the partition over: ${why}`);
+    else logger.warn(fields, `stepping down as the leader: ${why}`);
     this.#host.proposeIsr(this, proposal);
   }
 
@@ -684,6 +722,7 @@ export class Partition {
     }
     this.#raiseHighWatermark();
     this.#completeDeletions();
+    this.advanceHandover();
     this.changes.notifyFollowers(); // a follower that has left the ISR can rejoin only with a new fetch, so respond to its waiting fetch now
   }
 
@@ -716,5 +755,6 @@ export class Partition {
     if (readOnly !== undefined) this.#writes().producers.fail(new KafkaError('NOT_ENOUGH_REPLICAS_AFTER_APPEND', readOnly));
     this.#createdWrites?.producers.release(offset);
     this.changes.notifyAll();
+    if (this.#leader?.handover !== undefined) this.advanceHandover();
   }
 }

@@ -11,7 +11,7 @@ import {
   type TopicImage,
 } from '#metadata';
 import { listFirst } from '#notation';
-import { backoffMs, backoffs, type Clock, type Logger, LogLimiter, Semaphore, sleep, type Timer } from '#platform';
+import { backoffMs, backoffs, type Clock, getOrInsert, type Logger, LogLimiter, Semaphore, sleep, type Timer } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import type { AlterPartitionRequestInput, AlterPartitionResponse } from '#protocol/apis/alter-partition.ts';
 import type { AssignReplicasToDirsRequestInput, AssignReplicasToDirsResponse } from '#protocol/apis/assign-replicas-to-dirs.ts';
@@ -32,6 +32,8 @@ import { TopicTraffic } from './topic-traffic.ts';
 
 const checkIntervalMs = 250;
 const drainPollMs = 2;
+/** Most repairs take less time, and need no other leader. */
+const repairGraceMs = 3000;
 /**
  * Idle partitions are checked only in every 16th periodic check, which is every 4 s. Checking thousands of partitions each time would take
  * too long.
@@ -117,7 +119,7 @@ export class ReplicaManager {
   #onApplied: (offset: bigint) => void = () => {};
   readonly #leadershipListeners: LeadershipListener[] = [];
   #isChecking = false;
-  #isDraining = false;
+  #isStopping = false;
   #hasDeletedStrays = false;
   /** Whether the first metadata image with the registration of this broker process has arrived. */
   #hasStarted = false;
@@ -127,6 +129,8 @@ export class ReplicaManager {
   readonly #awaitingRecovery = new Set<Partition>();
   /** The replicas that were elected with a missing segment, in partitions with several replicas. */
   readonly #withMissingOffsets = new Set<Partition>();
+  /** The replicas that are damaged, or that the metadata calls damaged, with the monotonic time at which they were added. */
+  readonly #damaged = new Map<Partition, number>();
   /** Monotonic time of the last fetch response from any leader. */
   #lastFetchedAt = Number.NEGATIVE_INFINITY;
 
@@ -211,6 +215,22 @@ export class ReplicaManager {
     });
   }
 
+  /** Lists the replicas whose damage or repair the metadata lacks. A damaged leader is listed only after it has had time for a repair. */
+  describeDamageChanges(): { topicId: string; partition: number; isDamaged: boolean }[] {
+    const { clock, logDirectory, nodeId } = this.#options;
+    const now = clock.monotonic();
+    const damaged = new Set(logDirectory.damagedLogs.all.map(({ topic, partition }) => this.partitions.replica(topic, partition)));
+    for (const replica of damaged) if (replica !== undefined) getOrInsert(this.#damaged, replica, () => now);
+    return [...this.#damaged].flatMap(([replica, since]) => {
+      const { topicId, index: partition, leader } = replica;
+      const isDamaged = damaged.has(replica);
+      const isKnown = this.#image?.topics.byId(topicId)?.partitions[partition]?.damagedReplicas.includes(nodeId) === true;
+      if (!isDamaged && !isKnown) this.#damaged.delete(replica);
+      const mayWait = isDamaged && leader !== undefined && now - since < repairGraceMs;
+      return isDamaged === isKnown || mayWait ? [] : [{ topicId, partition, isDamaged }];
+    });
+  }
+
   onApplied(callback: (offset: bigint) => void): void {
     this.#onApplied = callback;
   }
@@ -254,19 +274,17 @@ export class ReplicaManager {
   }
 
   /**
-   * Refuses further records for partitions that another broker can lead, and waits until the followers have the earlier ones. Call it before a
-   * controlled shutdown. The next leader would otherwise lack records, of which nobody could tell after the restart whether they mattered.
+   * Starts the handovers of a stop. Resolves when a controlled shutdown loses no record, when no follower fetches any more, or after
+   * `timeoutMs`. From then on, partitions with other replicas refuse records.
    */
-  async drain(timeoutMs: number): Promise<void> {
+  async handOverAll(timeoutMs: number): Promise<void> {
     const { clock } = this.#options;
     const deadline = clock.monotonic() + timeoutMs;
-    this.#isDraining = true;
-    for (const partition of this.partitions.all()) {
-      const isBehind = (id: number) =>
-        (partition.leader!.progressOf(id)?.logEndOffset ?? Number.POSITIVE_INFINITY) < partition.log.logEndOffset;
-      while (partition.isWaitingForFollowers && partition.leader?.isr.some(isBehind) && clock.monotonic() < deadline)
-        await sleep(clock, drainPollMs);
-    }
+    this.#isStopping = true;
+    const partitions = this.partitions.all();
+    for (const partition of partitions) partition.advanceHandover();
+    const isDraining = ({ leader, log }: Partition) => leader?.isDrained(log) === false && leader.hasLiveSuccessor(clock.monotonic());
+    for (const partition of partitions) while (isDraining(partition) && clock.monotonic() < deadline) await sleep(clock, drainPollMs);
   }
 
   /**
@@ -423,7 +441,7 @@ export class ReplicaManager {
       logger,
       traffic,
       highWatermarks: this.highWatermarks,
-      isDraining: () => this.#isDraining,
+      isStopping: () => this.#isStopping,
       tiering: this.#options.tiering,
       explainReadOnly: this.#options.explainReadOnly,
       mayJoinIsr: (brokerId, epoch) => this.#mayJoinIsr(brokerId, epoch),
@@ -481,6 +499,7 @@ export class ReplicaManager {
     if (now !== undefined) this.#updateTiering(partition, now);
     if (now !== undefined && needsUncleanRecovery(now)) this.#awaitingRecovery.add(partition);
     else this.#awaitingRecovery.delete(partition);
+    if (now?.damagedReplicas.includes(nodeId)) getOrInsert(this.#damaged, partition, () => this.#options.clock.monotonic());
     if (now === undefined || now.leader === -1 || !now.replicas.includes(nodeId)) {
       this.#stopReplicating(partition);
       return;
@@ -563,6 +582,7 @@ export class ReplicaManager {
     this.partitions.remove(partition);
     this.#awaitingRecovery.delete(partition);
     this.#withMissingOffsets.delete(partition);
+    this.#damaged.delete(partition);
   }
 
   /**
@@ -627,7 +647,8 @@ export class ReplicaManager {
       const isDue = index++ % checksPerIdleCheck === 0;
       const { failure } = partition.log;
       if (failure instanceof CorruptLogError) this.#takeReplicaOffline(partition, failure);
-      else if (isDue || partition.isWaitingForFollowers || partition.leader?.seemsUnreachable) partition.tick();
+      else if (isDue || partition.isWaitingForFollowers || partition.leader?.seemsUnreachable || partition.leader?.handover)
+        partition.tick();
       const pause = scheduler.pause();
       if (pause !== undefined) await pause;
     }

@@ -2,7 +2,7 @@ import type { ReportedLog } from '#metadata';
 import { backoffMs, backoffs, type Clock, type Logger, LogLimiter, NetworkError, type Timer, waitUpTo } from '#platform';
 import { commandLine } from '#platform/command-line.ts';
 import { type ErrorName, KafkaError } from '#protocol';
-import { brokerHeartbeat } from '#protocol/apis/broker-heartbeat.ts';
+import { type BrokerHeartbeatRequest, brokerHeartbeat } from '#protocol/apis/broker-heartbeat.ts';
 import { type BrokerRegistrationRequest, brokerRegistration } from '#protocol/apis/broker-registration.ts';
 import type { Endpoint } from '../config.ts';
 import type { ControllerChannel } from '../requests/controller-channel.ts';
@@ -36,6 +36,7 @@ export interface LifecycleOptions {
   readonly lostPartitions: BrokerRegistrationRequest['lostPartitions'];
   /** The logs of the partitions that need an unclean recovery. */
   readonly logPositions: () => readonly ReportedLog[];
+  readonly damageChanges: () => BrokerHeartbeatRequest['damageChanges'];
   readonly heartbeatIntervalMs: number;
   /** The broker config broker.session.timeout.ms. */
   readonly sessionTimeoutMs: number;
@@ -267,6 +268,7 @@ export class BrokerLifecycle {
         typicalSyncMs: this.#options.disk.measureSyncMs(),
         mayVote: this.#options.mayVote,
         logPositions: this.#options.logPositions(),
+        damageChanges: this.#options.damageChanges(),
       },
       { timeoutMs: this.#state === 'stopping' ? 1000 : 2000, channel: 'heartbeat', refusal: (result) => result.errorCode },
     );

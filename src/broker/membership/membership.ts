@@ -16,7 +16,8 @@ import { ReadinessLogger } from './readiness-logger.ts';
 import { StallDetector } from './stall-detector.ts';
 
 const shutdownTimeoutMs = 3000;
-const drainTimeoutMs = 1000;
+/** With the controlled shutdown, this stays below the 10 s after which Docker kills a container. */
+const handoverTimeoutMs = 5000;
 const catchUpPollMs = 20;
 
 export interface MembershipOptions extends Pick<BrokerOptions, 'platform' | 'config' | 'onFatal'> {
@@ -83,6 +84,7 @@ export class Membership {
       laterIncarnationIds: logDirectory.laterIncarnationIds,
       lostPartitions: [...logDirectory.lostPartitions],
       logPositions: () => replicaManager.describeLogsForRecovery(),
+      damageChanges: () => replicaManager.describeDamageChanges(),
       heartbeatIntervalMs: settings.heartbeatIntervalMs,
       sessionTimeoutMs: settings.sessionTimeoutMs,
       channel,
@@ -221,7 +223,7 @@ export class Membership {
     this.#readinessLogger?.stop();
     this.#stallDetector.stop();
     this.identityCheck.stop();
-    await this.#options.replicaManager.drain(drainTimeoutMs);
+    await this.#options.replicaManager.handOverAll(handoverTimeoutMs);
     if (this.#options.parts.raft.leader.leaderId !== -1) await this.lifecycle.requestControlledShutdown(shutdownTimeoutMs);
     this.lifecycle.stop();
   }

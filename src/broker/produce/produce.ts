@@ -11,7 +11,14 @@ import {
   type ResponseInput,
 } from '#protocol';
 import { type ProduceRequest, produce } from '#protocol/apis/produce.ts';
-import type { AppendResult, LocalPartitions, Partition, TransactionVerification, ValidatedBatch } from '#replication';
+import {
+  type AppendResult,
+  HandoverError,
+  type LocalPartitions,
+  type Partition,
+  type TransactionVerification,
+  type ValidatedBatch,
+} from '#replication';
 import { type Context, type HandlerResult, handler } from '../requests/handler.ts';
 import { type AdvertisedBrokers, currentLeaderOf, nodeEndpointsOf } from '../requests/leader-hints.ts';
 import { andThen } from '../requests/request.ts';
@@ -233,8 +240,10 @@ class Appends implements BatchSource, SchemaCheckSource {
   }
 
   /** Puts an error into the response. The base offset stays, as in Kafka, because an appended batch may still be committed later. */
-  #fail({ partition, response }: Append, error: unknown): void {
+  #fail(append: Append, error: unknown): void {
+    const { partition, response } = append;
     if (error instanceof AssertionError) throw error;
+    if (error instanceof HandoverError) this.#waitFor(append, error.ended);
     if (partition !== undefined) partition.traffic.failedProduceRequests++;
     this.#hasFailure = true;
     Object.assign(response, { errorCode: 'UNKNOWN_SERVER_ERROR', logAppendTimeMs: -1n, logStartOffset: -1n });

@@ -91,7 +91,7 @@ export function originalReplicas({ replicas, addingReplicas }: PartitionImage): 
 
 /**
  * Sets the target replicas of a partition. If an earlier reassignment is still adding replicas, removes the added replicas that are not in
- * the new target. The caller must check that the partition keeps a leader.
+ * the new target, but the leader only after its handover. The caller must check that the target has an in-sync replica.
  */
 export function reassignmentRecord(
   view: MetadataView,
@@ -101,11 +101,11 @@ export function reassignmentRecord(
   election: Election = 'online',
 ): MetadataRecord | undefined {
   const original = originalReplicas(partition);
-  const removingReplicas = original.filter((id) => !target.includes(id));
+  const removingReplicas = partition.replicas.filter((id) => !target.includes(id) && (original.includes(id) || id === partition.leader));
   const replicas = [...target, ...removingReplicas];
   return changePartition(view, topic, partition, {
     replicas,
-    addingReplicas: target.filter((id) => !original.includes(id)),
+    addingReplicas: replicas.filter((id) => !original.includes(id)),
     removingReplicas,
     isr: partition.isr.filter((id) => replicas.includes(id)),
     election,
@@ -114,14 +114,14 @@ export function reassignmentRecord(
 
 /** @throws KafkaError INVALID_REPLICA_ASSIGNMENT if none of the remaining replicas can lead the partition */
 function setTargetReplicas(state: ControllerState, topic: TopicImage, partition: PartitionImage, target: readonly number[]) {
-  const record = reassignmentRecord(state, topic, partition, target);
-  if (partition.leader !== -1 && record?.name === 'PartitionChangeRecord' && record.value.leader === -1) {
+  const kept = [...target, ...originalReplicas(partition)];
+  if (partition.leader !== -1 && !partition.isr.some((id) => kept.includes(id))) {
     throw new KafkaError(
       'INVALID_REPLICA_ASSIGNMENT',
       `partition ${partition.partition} would keep no in-sync replica; wait until the current reassignment is complete`,
     );
   }
-  return record;
+  return reassignmentRecord(state, topic, partition, target);
 }
 
 export const alterPartitionReassignmentsApi = defineControllerApi({

@@ -2,10 +2,10 @@ import type { ErrorName } from '#protocol';
 import { type AlterPartitionRequest, type AlterPartitionResponseInput, alterPartition as api } from '#protocol/apis/alter-partition.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { PartitionImage, TopicImage } from '../image/image.ts';
-import { applyPartitionChange } from '../image/image-builder.ts';
+import { applyPartitionChange, noLeaderChange } from '../image/image-builder.ts';
 import { isReassigning } from './alter-partition-reassignments.ts';
 import { defineControllerApi } from './controller-api.ts';
-import { changePartition, hasReplicaDirectory } from './partition-change.ts';
+import { changePartition, hasReplicaDirectory, partitionChange } from './partition-change.ts';
 import { type ControllerState, canWriteTo, type Decision, isActive } from './state.ts';
 
 type RequestedPartition = AlterPartitionRequest['topics'][number]['partitions'][number];
@@ -15,7 +15,7 @@ type IsrMember = { readonly brokerId: number; readonly brokerEpoch: bigint };
 /**
  * AlterPartition: changes the ISR of partitions at the request of their leader (KIP-497). Rejects requests with an old leader epoch or
  * partition epoch. A replica can join the ISR only if its broker is unfenced, and has not restarted since the replica caught up (KIP-841,
- * KIP-903; P6). Unlike in Kafka, the leader may leave itself out, to hand the partition over to a member of the new ISR.
+ * KIP-903; P6). Unlike in Kafka, the leader may leave itself out to step down, or end a handover.
  * @param version request version; since version 3 the ISR contains broker epochs
  */
 export function alterPartition(
@@ -61,6 +61,10 @@ function rejectedPartition({ partitionIndex }: RequestedPartition, errorCode: Er
   return { partitionIndex, errorCode, leaderId: 0, leaderEpoch: 0, isr: [], partitionEpoch: 0 };
 }
 
+function endsHandover({ successor }: RequestedPartition): boolean {
+  return successor !== noLeaderChange;
+}
+
 function changeIsr(
   state: ControllerState,
   topic: TopicImage,
@@ -70,10 +74,14 @@ function changeIsr(
   records: MetadataRecord[],
 ): Row {
   const target = { isr: isr.map(({ brokerId }) => brokerId), leaderRecoveryState: requested.leaderRecoveryState };
-  // A leader hands over to a replica that is not eligible only if the eligible ones lack its records.
+  // A leader steps down for a replica that is not eligible only if the eligible ones lack its records.
   const eligible = [...partition.isr, ...partition.elr];
   const uncleanReplicas = target.isr.some((id) => eligible.includes(id)) ? [] : eligible;
-  const record = changePartition(state, topic, partition, { ...target, uncleanReplicas });
+  // The end of a handover always increments the partition epoch. A delayed copy of the request would otherwise elect a successor that lags.
+  const record = endsHandover(requested)
+    ? (changePartition(state, topic, partition, { handedOverTo: requested.successor }) ??
+      partitionChange(topic.id, partition.partition, {}))
+    : changePartition(state, topic, partition, { ...target, uncleanReplicas });
   let after = partition;
   if (record?.name === 'PartitionChangeRecord') {
     records.push(record);
@@ -109,6 +117,7 @@ function findIsrChangeError(
   if (requested.leaderEpoch < partition.leaderEpoch) return 'FENCED_LEADER_EPOCH';
   if (brokerId !== partition.leader) return 'INVALID_REQUEST';
   if (requested.partitionEpoch < partition.partitionEpoch) return 'INVALID_UPDATE_VERSION';
+  if (endsHandover(requested)) return undefined;
   const ids = isr.map((member) => member.brokerId);
   if (new Set(ids).size !== ids.length || !ids.every((id) => partition.replicas.includes(id))) return 'INVALID_REQUEST';
   if (ids.length === 0) return 'INVALID_REQUEST';

@@ -127,7 +127,7 @@ test('if one of several directories fails, its replicas leave the ISR, and the b
   cluster.reassign('orders', [4, 2, 3]);
   cluster.assignDirectory(4, 'orders', createUuid(6004));
   cluster.alterPartition('orders', [1, 2, 3, 4]);
-  cluster.elect('orders');
+  cluster.handOver();
   expect(cluster.partition('orders')).toMatchObject({ leader: 4, isr: [2, 3, 4] });
 
   cluster.heartbeat(4, { offlineLogDirs: [createUuid(6004)] });

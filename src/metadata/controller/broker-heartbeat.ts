@@ -1,7 +1,8 @@
 import type { Steps } from '#platform';
 import type { ErrorName } from '#protocol';
 import { brokerHeartbeat as api, type BrokerHeartbeatRequest, type BrokerHeartbeatResponseInput } from '#protocol/apis/broker-heartbeat.ts';
-import type { BrokerImage } from '../image/image.ts';
+import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import type { BrokerImage, PartitionImage } from '../image/image.ts';
 import { findJoiningBrokers, findStoppingBrokers, waitsForStartingBrokers, waitsForStoppingBrokers } from './cluster-restart.ts';
 import { defineControllerApi } from './controller-api.ts';
 import {
@@ -12,6 +13,7 @@ import {
   slowDiskRecords,
   unfencingRecords,
 } from './fencing.ts';
+import { changePartition } from './partition-change.ts';
 import type { ControllerState, Decision } from './state.ts';
 import { uncleanRecoveryRecords } from './unclean-recovery.ts';
 
@@ -58,6 +60,8 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
   const failed = yield* directoryFailureRecords(state, broker, request.offlineLogDirs);
   const records = failed.length > 0 || broker.fenced ? failed : yield* cordonRecords(state, broker, cordoned);
   if (records.length > 0) return { records, response: respond({ isFenced: broker.fenced }) };
+  const damage = yield* damageRecords(state, request);
+  if (damage.length > 0) return { records: damage, response: respond({ isFenced: broker.fenced }) };
   const relief = yield* slowDiskRecords(state, broker, hasSlowDisk);
   if (relief.length > 0) return { records: relief, response: respond({ isFenced: broker.fenced }) };
   const elections = yield* uncleanRecoveryRecords(state, request.logPositions);
@@ -90,6 +94,21 @@ function* continueControlledShutdown(
     records: yield* fencingRecords(state, [broker], { inControlledShutdown: 1 }),
     response: respond({ isFenced: true, shouldShutDown: true }),
   };
+}
+
+/** Stores which replicas of the broker are damaged. A damaged leader thereby gets a successor, if an in-sync replica is intact. */
+function* damageRecords(state: ControllerState, { brokerId, damageChanges }: BrokerHeartbeatRequest): Steps<MetadataRecord[]> {
+  const records = new Map<PartitionImage, MetadataRecord>();
+  for (const { topicId, partition: index, isDamaged } of damageChanges) {
+    const topic = state.image.topics.byId(topicId);
+    const partition = topic?.partitions[index];
+    if (partition === undefined || partition.damagedReplicas.includes(brokerId) === isDamaged) continue;
+    const damagedReplicas = partition.replicas.filter((id) => (id === brokerId ? isDamaged : partition.damagedReplicas.includes(id)));
+    const record = changePartition(state, topic!, partition, { damagedReplicas });
+    if (record !== undefined) records.set(partition, record);
+    yield;
+  }
+  return [...records.values()];
 }
 
 function haveAllDirectoriesFailed(broker: BrokerImage, offline: readonly string[]): boolean {

@@ -347,12 +347,15 @@ test('a broker with a full disk leaves the ISR of replicated partitions, and can
   const cluster = createReplicatedCluster();
 
   expect(cluster.heartbeat(1, fullDisk(1))).toMatchObject({ isFenced: false });
+  cluster.handOver();
+  cluster.heartbeat(1, fullDisk(1));
   expect(cluster.partition('orders')).toMatchObject({ leader: 2, isr: [2, 3] });
   expect(cluster.alterPartition('orders', [1, 2, 3]).errorCode).toBe('INELIGIBLE_REPLICA');
 
   cluster.heartbeat(1, { cordonedLogDirs: [] });
   expect(cluster.alterPartition('orders', [1, 2, 3]).errorCode).toBe('NONE');
   cluster.balanceLeaders();
+  cluster.handOver();
   expect(cluster.partition('orders')).toMatchObject({ leader: 1, isr: [1, 2, 3] });
 });
 
@@ -381,6 +384,8 @@ test('the last in-sync replica stays the leader even if its disk is full', () =>
   const cluster = new TestCluster().startBrokers(1, 2);
   cluster.createTopics([createTopicRequest('orders', { numPartitions: 1, replicationFactor: 2 })]);
 
+  cluster.heartbeat(1, fullDisk(1));
+  cluster.handOver();
   cluster.heartbeat(1, fullDisk(1));
   cluster.heartbeat(2, fullDisk(2));
 

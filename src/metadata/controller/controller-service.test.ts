@@ -592,7 +592,15 @@ test('a controller that lost leadership does not confirm an ISR that its success
   await test.commitAndWait(runMicrotasks());
   const ask = (brokerEpoch: bigint) => {
     const newIsrWithEpochs = [1, 2].map((brokerId) => ({ brokerId, brokerEpoch }));
-    const isrChange = { partitionIndex: 0, leaderEpoch: 0, newIsr: [], newIsrWithEpochs, leaderRecoveryState: 0, partitionEpoch: 0 };
+    const isrChange = {
+      partitionIndex: 0,
+      leaderEpoch: 0,
+      newIsr: [],
+      newIsrWithEpochs,
+      leaderRecoveryState: 0,
+      partitionEpoch: 0,
+      successor: -2,
+    };
     const topicId = test.loader.image.topics.byName('orders')!.id;
     const request = { brokerId: 1, brokerEpoch: test.loader.image.brokers.get(1)!.epoch, topics: [{ topicId, partitions: [isrChange] }] };
     return responseOrError(test.service.handle(alterPartitionApi, request, 3));
@@ -620,7 +628,7 @@ test('the preferred replica becomes leader again after leader.imbalance.check.in
   expect(partition()).toMatchObject({ leader: 2, isr: [2] });
   const { leaderEpoch, partitionEpoch } = partition();
   const newIsrWithEpochs = [1, 2].map((brokerId) => ({ brokerId, brokerEpoch: -1n }));
-  const isrChange = { partitionIndex: 0, leaderEpoch, newIsr: [], newIsrWithEpochs, leaderRecoveryState: 0, partitionEpoch };
+  const isrChange = { partitionIndex: 0, leaderEpoch, newIsr: [], newIsrWithEpochs, leaderRecoveryState: 0, partitionEpoch, successor: -2 };
   const topicId = test.loader.image.topics.byName('orders')!.id;
   const brokerEpoch = test.loader.image.brokers.get(2)!.epoch;
   await test.commitAndWait(
@@ -634,5 +642,5 @@ test('the preferred replica becomes leader again after leader.imbalance.check.in
     for (const id of [1, 2]) await test.commitAndWait(test.heartbeat(id));
   }
 
-  expect(partition()).toMatchObject({ leader: 1, isr: [1, 2] });
+  expect(partition()).toMatchObject({ leader: 2, successor: 1, isr: [1, 2] });
 });

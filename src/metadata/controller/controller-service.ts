@@ -132,7 +132,7 @@ export class ControllerService {
       return decide(controller, request, { version, now: this.#options.clock.monotonic(), partitionQuota });
     };
     if (sender !== 'client' && allBrokers === undefined) return this.#handleBrokerRequest(act);
-    if (allBrokers === undefined) return (await this.#decide(act, timeoutMs(request))).response;
+    if (allBrokers === undefined) return this.#handleClientRequest(act, timeoutMs(request));
     const { response, late } = await this.#changeOnAllBrokers(act, timeoutMs(request), allBrokers.names?.(request));
     return late === undefined ? response : allBrokers.withError(response, late);
   }
@@ -273,11 +273,12 @@ export class ControllerService {
     act: (controller: Controller) => MaybeSteps<Decision<R>>,
     timeoutMs: number,
     names: readonly string[] = [],
-  ): Promise<{ response: R; offset: bigint | undefined; active: ActiveController }> {
+  ): Promise<Decision<R> & { offset: bigint | undefined; active: ActiveController }> {
     const active = this.#active;
     if (active === undefined) throw new KafkaError('NOT_CONTROLLER', 'this broker is not the active controller');
     this.#writeBootstrapRecords(active);
-    const { response, offset, warnings = [] } = await this.#change(active, act, { names });
+    const decision = await this.#change(active, act, { names });
+    const { offset, warnings = [] } = decision;
     for (const { fields, message } of warnings) this.#options.log.warn(fields, message);
     const requiredOffset = offset ?? active.lastAppended;
     if (requiredOffset > this.#committedOffset) {
@@ -285,7 +286,7 @@ export class ControllerService {
       const late = () => new KafkaError('REQUEST_TIMED_OUT', 'the change was not committed in time; it may or may not take effect');
       await active.commitWaiters.wait(requiredOffset, this.#options.clock, limitTimeout(timeoutMs), late);
     }
-    return { response, offset, active };
+    return { ...decision, active };
   }
 
   /**
@@ -406,6 +407,18 @@ export class ControllerService {
       fenced && (inControlledShutdown || controller.sessions.isLive(id, epoch, clock.monotonic()));
     if (brokers.filter(({ fenced }) => !fenced).length >= expectedBrokers) return false;
     return brokers.length + readGoals(loader.image).retired.size < expectedBrokers || brokers.some(isStarting);
+  }
+
+  async #handleClientRequest<R>(act: (controller: Controller) => MaybeSteps<Decision<R>>, timeoutMs: number): Promise<R> {
+    const { clock, loader } = this.#options;
+    const deadline = clock.monotonic() + limitTimeout(timeoutMs);
+    const { response, finalResponse } = await this.#decide(act, timeoutMs);
+    if (finalResponse === undefined) return response;
+    for (; clock.monotonic() < deadline; await sleep(clock, pollIntervalMs)) {
+      const final = finalResponse(loader.image);
+      if (final !== undefined) return final;
+    }
+    throw new KafkaError('REQUEST_TIMED_OUT', 'the change has started, but has not ended in time; it may or may not take effect');
   }
 
   /**

@@ -8,6 +8,7 @@ function report(cluster: TestCluster, seconds: number, times: readonly number[])
   for (let second = 0; second < seconds; second++) {
     cluster.now += 1000;
     for (const [index, typicalSyncMs] of times.entries()) cluster.heartbeat(index + 1, { typicalSyncMs });
+    cluster.handOver();
   }
   return cluster.image.brokers.all().flatMap(({ id, hasSlowDisk }) => (hasSlowDisk ? [id] : []));
 }

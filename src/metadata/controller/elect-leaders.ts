@@ -3,7 +3,8 @@ import { KafkaError } from '#protocol';
 import { electLeaders as api, type ElectLeadersRequest, type ElectLeadersResponseInput } from '#protocol/apis/elect-leaders.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { escapeUserInput } from '../configs/parse.ts';
-import type { PartitionImage, TopicImage } from '../image/image.ts';
+import type { MetadataImage, PartitionImage, TopicImage } from '../image/image.ts';
+import { applyPartitionChange } from '../image/image-builder.ts';
 import { defineControllerApi, errorFields } from './controller-api.ts';
 import { canLead, changePartition, directoryForNewReplicas, type MetadataView, type PartitionTarget } from './partition-change.ts';
 import { type ControllerState, type Decision, isActive } from './state.ts';
@@ -21,6 +22,7 @@ const maxRebalancedPartitions = 1000;
 /**
  * ElectLeaders: runs a preferred or an unclean leader election. If a partition has no leader, an unclean election elects any live replica,
  * which can lose records. A request without partitions applies to all partitions. Its response omits partitions that need no election.
+ * A preferred election responds when its handovers have ended.
  */
 export function electLeaders(state: ControllerState, request: ElectLeadersRequest): Decision<ElectLeadersResponseInput> {
   const { electionType } = request;
@@ -43,20 +45,32 @@ export function electLeaders(state: ControllerState, request: ElectLeadersReques
     if (!needed || seen.has(partition)) return { partitionId, errorCode: 'ELECTION_NOT_NEEDED', errorMessage: null };
     seen.add(partition);
     const record = electionType === preferred ? electPreferredLeader(state, topic, partition) : electUncleanLeader(state, topic, partition);
-    if (record === undefined) return electionError(electionType, partition);
-    records.push(record);
+    if (record !== undefined) records.push(record);
+    else if (partition.successor !== partition.replicas[0]) return electionError(electionType, partition);
     return { partitionId, errorCode: 'NONE', errorMessage: null };
   };
   const requested = request.topicPartitions ?? listAllPartitions(state);
-  const results = requested.map(({ topic, partitions }) => ({ topic, partitionResult: partitions.map((id) => electIn(topic, id)) }));
-  return {
-    records,
-    response: {
-      throttleTimeMs: 0,
-      errorCode: 'NONE',
-      replicaElectionResults: request.topicPartitions === null ? omitUnneededElections(results) : results,
-    },
-  };
+  const all = requested.map(({ topic, partitions }) => ({ topic, partitionResult: partitions.map((id) => electIn(topic, id)) }));
+  const replicaElectionResults = request.topicPartitions === null ? omitUnneededElections(all) : all;
+  const response = { throttleTimeMs: 0, errorCode: 'NONE', replicaElectionResults } as const;
+  return electionType === preferred
+    ? { records, response, finalResponse: (image) => afterHandovers(response, image) }
+    : { records, response };
+}
+
+/** Adds an error for each cancelled handover. @returns undefined while a leader is still handing over to its preferred replica */
+function afterHandovers(response: ElectLeadersResponseInput, image: MetadataImage): ElectLeadersResponseInput | undefined {
+  const replicaElectionResults: TopicResult[] = [];
+  for (const { topic, partitionResult } of response.replicaElectionResults) {
+    const rows: Row[] = [];
+    for (const row of partitionResult) {
+      const partition = row.errorCode === 'NONE' ? image.topics.byName(topic)?.partitions[row.partitionId] : undefined;
+      if (partition !== undefined && partition.successor === partition.replicas[0]) return undefined;
+      rows.push(partition === undefined || partition.leader === partition.replicas[0] ? row : electionError(preferred, partition));
+    }
+    replicaElectionResults.push({ topic, partitionResult: rows });
+  }
+  return { ...response, replicaElectionResults };
 }
 
 /**
@@ -79,7 +93,9 @@ export function* balanceLeaders(state: ControllerState, mayLead: (brokerId: numb
 
 function electPreferredLeader(view: MetadataView, topic: TopicImage, partition: PartitionImage): MetadataRecord | undefined {
   const record = changePartition(view, topic, partition, { election: 'preferred' });
-  return electedLeader(record) === partition.replicas[0] ? record : undefined;
+  if (record?.name !== 'PartitionChangeRecord') return undefined;
+  const { leader, successor } = applyPartitionChange(partition, record.value);
+  return [leader, successor].includes(partition.replicas[0]!) ? record : undefined;
 }
 
 /**
@@ -106,7 +122,7 @@ function electionError(electionType: number, { partition, replicas }: PartitionI
     ? {
         partitionId: partition,
         errorCode: 'PREFERRED_LEADER_NOT_AVAILABLE',
-        errorMessage: `broker ${replicas[0]} is fenced or not in sync, or its disk is full or slow`,
+        errorMessage: `broker ${replicas[0]} is fenced or lags behind the leader, its replica is damaged, or its disk is full or slow`,
       }
     : {
         partitionId: partition,

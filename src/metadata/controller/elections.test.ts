@@ -32,6 +32,7 @@ describe('preferred leader elections', () => {
     cluster.alterPartition('orders', [2, 3, 1]);
 
     expect(cluster.elect('orders')).toEqual({ partitionId: 0, errorCode: 'NONE', errorMessage: null });
+    cluster.handOver();
     expect(cluster.partition('orders')).toMatchObject({ leader: 1, isr: [2, 3, 1], leaderEpoch: 2 });
     expect(cluster.elect('orders').errorCode).toBe('ELECTION_NOT_NEEDED');
   });
@@ -76,13 +77,14 @@ describe('preferred leader elections', () => {
   test('preferred replicas periodically become the leaders again, unless auto.leader.rebalance.enable is false', () => {
     const cluster = createClusterAfterFailover();
     cluster.balanceLeaders();
-    expect(cluster.partition('orders').leader).toBe(2);
+    expect(cluster.partition('orders')).toMatchObject({ leader: 2, successor: -1 });
     cluster.alterPartition('orders', [2, 3, 1]);
     cluster.setConfig('', 'auto.leader.rebalance.enable', 'false');
     cluster.balanceLeaders();
-    expect(cluster.partition('orders').leader).toBe(2);
+    expect(cluster.partition('orders')).toMatchObject({ leader: 2, successor: -1 });
     cluster.setConfig('', 'auto.leader.rebalance.enable', 'true');
     cluster.balanceLeaders();
+    cluster.handOver();
 
     expect(cluster.partition('orders').leader).toBe(1);
     expect(cluster.balanceLeaders()).toEqual([]);

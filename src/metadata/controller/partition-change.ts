@@ -20,9 +20,9 @@ export interface MetadataView {
 
 /**
  * How to elect a partition leader.
- * - `online`: keeps the current leader if it is live and in sync, and its disk is neither full nor slow. Otherwise elects the first live
- *   replica in the ISR. If the ISR is empty, elects a live replica in the ELR: the last known leader if possible, because it also has the
- *   records that were acknowledged with acks=1.
+ * - `online`: keeps the current leader if it is live and in sync, unless it is damaged or its disk is full or slow. Otherwise elects the
+ *   best live replica in the ISR. If the ISR is empty, elects a live replica in the ELR: the last known leader if possible, because it also
+ *   has the records that were acknowledged with acks=1.
  * - `preferred`: elects the first replica if it is in sync. Otherwise like `online`.
  * - `unclean`: like `online`. If no replica in the ISR or ELR is live, elects any live replica, which may lose records.
  */
@@ -35,6 +35,9 @@ export interface PartitionTarget {
   readonly addingReplicas?: readonly number[];
   readonly removingReplicas?: readonly number[];
   readonly leaderRecoveryState?: number;
+  readonly damagedReplicas?: readonly number[];
+  /** The leader has ended its handover. This replica has all its records; -1 if it has cancelled. */
+  readonly handedOverTo?: number;
   /** New data directories of replicas, by broker id. */
   readonly directories?: ReadonlyMap<number, string>;
   /** Replicas that may have lost acknowledged records. The partition change removes these replicas from the ISR and the ELR. */
@@ -105,6 +108,9 @@ function isUncleanElectionEnabled(view: MetadataView, topic: string): boolean {
 /**
  * Changes a partition: completes its reassignment, updates the ELR and elects a leader. All changes to replicas and ISRs use this function,
  * so that the same election rules always apply (P4, P5, P7).
+ *
+ * A working leader is never replaced here, because it may have acknowledged records that no follower has yet (P17). The winner of the
+ * election becomes its `successor` instead, and the leader hands the partition over with AlterPartition.
  * @returns undefined if nothing changes
  */
 export function changePartition(
@@ -113,30 +119,45 @@ export function changePartition(
   partition: PartitionImage,
   target: PartitionTarget = {},
 ): MetadataRecord | undefined {
-  const draft: MutablePartition = {
+  const { image, configs } = view;
+  const { handedOverTo, replicas = partition.replicas } = target;
+  const requested: MutablePartition = {
     ...partition,
-    replicas: target.replicas ?? partition.replicas,
+    replicas,
+    directories: directoriesOf(image, partition, replicas, target.directories),
     addingReplicas: target.addingReplicas ?? partition.addingReplicas,
     removingReplicas: target.removingReplicas ?? partition.removingReplicas,
     isr: target.isr ?? partition.isr,
     leaderRecoveryState: target.leaderRecoveryState ?? partition.leaderRecoveryState,
+    successor: -1,
   };
-  const minInsyncReplicas = (factor: number) => view.configs.minInsyncReplicasWith(view.image, topic.name, factor);
-  completeReassignment(draft, minInsyncReplicas);
-  draft.directories = directoriesOf(view.image, partition, draft.replicas, target.directories);
+  const isWorking = (id: number) => requested.isr.includes(id) && canLead(image, requested, id);
+  if (handedOverTo !== undefined && isWorking(handedOverTo)) requested.leader = handedOverTo;
+  const minInsyncReplicas = (factor: number) => configs.minInsyncReplicasWith(image, topic.name, factor);
+  const damaged = target.damagedReplicas ?? partition.damagedReplicas;
+  const rules: ElectionRules = {
+    // A preferred election stays in force until its handover has ended.
+    isPreferred: target.election === 'preferred' || (partition.successor === replicas[0] && handedOverTo === undefined),
+    mayLead: (id) => canLead(image, requested, id),
+    mayWrite: (id) => canWriteTo(topic.name, image.brokers.get(id)),
+    writesQuickly: (id) => canWriteQuicklyTo(topic.name, image.brokers.get(id)),
+    isIntact: (id) => !damaged.includes(id),
+    isUncleanAllowed: () => (target.election === undefined ? isUncleanElectionEnabled(view, topic.name) : target.election === 'unclean'),
+  };
+  const reassigned = completeReassignment(requested, minInsyncReplicas);
+  const keepsLeader = isWorking(requested.leader);
+  const draft = keepsLeader && !reassigned.replicas.includes(requested.leader) ? requested : reassigned;
+  draft.damagedReplicas = damaged.filter((id) => draft.replicas.includes(id));
   const needed = minInsyncReplicas(replicationFactorOf(draft));
-  const withElr = isElrEnabled(view.image);
+  const withElr = isElrEnabled(image);
   const lost = [...(target.uncleanReplicas ?? []), ...(target.emptyReplicas ?? [])];
   draft.elr = withElr ? findEligibleLeaders(partition, draft, lost) : [];
-  const mayLead = (id: number) => canLead(view.image, draft, id);
   if (target.designatedLeader !== undefined) electUncleanly(draft, target.designatedLeader, { isLossAccepted: true });
   if (target.recoveredLeader !== undefined) electUncleanly(draft, target.recoveredLeader, { isLossAccepted: false });
-  electLeader(draft, target.election === 'preferred', withElr, {
-    mayLead,
-    mayWrite: (id) => canWriteTo(topic.name, view.image.brokers.get(id)),
-    writesQuickly: (id) => canWriteQuicklyTo(topic.name, view.image.brokers.get(id)),
-    isUncleanAllowed: () => (target.election === undefined ? isUncleanElectionEnabled(view, topic.name) : target.election === 'unclean'),
-  });
+  if (keepsLeader) {
+    const best = findBestLeader(reassigned, rules) ?? -1;
+    if (best !== draft.leader) draft.successor = best;
+  } else electLeader(draft, withElr, rules);
   if (draft.isr.length >= needed) draft.elr = [];
   if (draft.isr.length === draft.replicas.length) draft.uncleanLeaderEpoch = -1;
   if (!withElr && draft.isr.length === 0) draft.isr = partition.isr;
@@ -145,14 +166,15 @@ export function changePartition(
 }
 
 /** Completes a reassignment if all added replicas are in sync, and the ISR has enough members without the removed replicas. */
-function completeReassignment(draft: MutablePartition, minInsyncReplicas: (factor: number) => number): void {
+function completeReassignment(draft: MutablePartition, minInsyncReplicas: (factor: number) => number): MutablePartition {
   const { addingReplicas, removingReplicas } = draft;
-  if (addingReplicas.length + removingReplicas.length === 0) return;
+  if (addingReplicas.length + removingReplicas.length === 0) return draft;
   const stays = (id: number) => !removingReplicas.includes(id);
   const replicas = draft.replicas.filter(stays);
   const isr = draft.isr.filter(stays);
-  if (isr.length < minInsyncReplicas(replicas.length) || !addingReplicas.every((id) => isr.includes(id))) return;
-  Object.assign(draft, { replicas, isr, addingReplicas: [], removingReplicas: [] });
+  if (isr.length < minInsyncReplicas(replicas.length) || !addingReplicas.filter(stays).every((id) => isr.includes(id))) return draft;
+  const directories = replicas.map((id) => directoryOfReplica(draft, id));
+  return { ...draft, replicas, directories, isr, addingReplicas: [], removingReplicas: [] };
 }
 
 /**
@@ -167,6 +189,8 @@ function findEligibleLeaders(before: PartitionImage, draft: MutablePartition, lo
 }
 
 interface ElectionRules {
+  readonly isPreferred: boolean;
+  readonly isIntact: (brokerId: number) => boolean;
   readonly mayLead: (brokerId: number) => boolean;
   /**
    * True if the broker accepts records for this topic. A broker with a full disk does not, and becomes leader only if no other broker can.
@@ -181,17 +205,18 @@ interface ElectionRules {
   readonly isUncleanAllowed: () => boolean;
 }
 
-function electLeader(
-  draft: MutablePartition,
-  isPreferred: boolean,
-  withElr: boolean,
-  { mayLead, mayWrite, writesQuickly, isUncleanAllowed }: ElectionRules,
-): void {
+/** Chooses among the live replicas with all committed records. Damage weighs more than a slow disk, because it stops readers. */
+function findBestLeader({ leader, isr, elr, replicas, lastKnownElr }: PartitionImage, rules: ElectionRules): number | undefined {
+  const holdsAll = (id: number) => (isr.length === 0 ? elr : isr).includes(id) && rules.mayLead(id);
+  let best = [...(rules.isPreferred ? [replicas[0]!] : []), leader, ...lastKnownElr, ...replicas].filter(holdsAll);
+  for (const isBetter of [rules.mayWrite, rules.isIntact, rules.writesQuickly]) if (best.some(isBetter)) best = best.filter(isBetter);
+  return best[0];
+}
+
+function electLeader(draft: MutablePartition, withElr: boolean, rules: ElectionRules): void {
   const { isr, elr, replicas, lastKnownElr } = draft;
-  const holdsAll = (id: number) => (isr.length === 0 ? elr : isr).includes(id) && mayLead(id);
-  const candidates = [...(isPreferred ? [replicas[0]!] : []), draft.leader, ...lastKnownElr, ...replicas];
-  const complete = candidates.filter(holdsAll);
-  const clean = complete.find(writesQuickly) ?? complete.find(mayWrite) ?? complete[0];
+  const { mayLead, mayWrite, isUncleanAllowed } = rules;
+  const clean = findBestLeader(draft, rules);
   if (clean !== undefined) {
     draft.leader = clean;
     if (isr.length > 0) return;
@@ -257,6 +282,8 @@ function toChangeRecord(
   const change: Partial<PartitionChangeRecord> = {
     isr,
     leader: draft.leader !== before.leader || losesReplica || startsEmpty ? draft.leader : noLeaderChange,
+    successor: draft.successor === before.successor ? noLeaderChange : draft.successor,
+    damagedReplicas: listIfChanged(before.damagedReplicas, draft.damagedReplicas),
     replicas: listIfChanged(before.replicas, draft.replicas),
     removingReplicas: listIfChanged(before.removingReplicas, draft.removingReplicas),
     addingReplicas: listIfChanged(before.addingReplicas, draft.addingReplicas),
@@ -266,9 +293,10 @@ function toChangeRecord(
     eligibleLeaderReplicas: listIfChanged(before.elr, draft.elr),
     lastKnownElr: listIfChanged(before.lastKnownElr, draft.lastKnownElr),
   };
-  const { leader, leaderRecoveryState, uncleanLeaderEpoch, ...lists } = change;
+  const { leader, successor, leaderRecoveryState, uncleanLeaderEpoch, ...lists } = change;
   const changesNothing =
     leader === noLeaderChange &&
+    successor === noLeaderChange &&
     leaderRecoveryState === -1 &&
     uncleanLeaderEpoch === noUncleanEpochChange &&
     Object.values(lists).every((list) => list === null);
@@ -292,6 +320,8 @@ export function partitionChange(topicId: string, partitionId: number, change: Pa
       topicId,
       isr: null,
       leader: noLeaderChange,
+      successor: noLeaderChange,
+      damagedReplicas: null,
       replicas: null,
       removingReplicas: null,
       addingReplicas: null,

@@ -13,6 +13,9 @@ import {
 import { isSlowReplicaNeeded } from './slow-replicas.ts';
 import { canWriteQuicklyTo, canWriteTo, isActive } from './state.ts';
 
+/** Gives a leader a successor, if there is a better replica. A later heartbeat removes the former leader from the ISR. */
+const handOverFirst: PartitionTarget = { election: 'online' };
+
 /**
  * Creates the initial state of a new partition. The first in-sync replica without a slow disk becomes the leader.
  * @param isr broker ids of the in-sync replicas, at least one
@@ -28,6 +31,8 @@ export function initialPartitionState(
     removingReplicas: [],
     addingReplicas: [],
     leader: isr.find((id) => !image.brokers.get(id)?.hasSlowDisk) ?? isr[0]!,
+    successor: -1,
+    damagedReplicas: [],
     leaderRecoveryState: 0,
     uncleanLeaderEpoch: -1,
     tieredLogStartOffset: -1n,
@@ -74,10 +79,10 @@ export function* transferLeaderships(view: MetadataView, brokerId: number): Step
 /** Removes a broker with a full disk from every ISR that has another member that still accepts records. */
 export function removeCordonedBrokerFromIsrs(view: MetadataView, brokerId: number): Steps<MetadataRecord[]> {
   const canWrite = (id: number, topic: string) => canWriteTo(topic, view.image.brokers.get(id));
-  return changePartitions(view, ({ isr }, { name }) => {
+  return changePartitions(view, ({ isr, leader }, { name }) => {
     const others = isr.filter((id) => id !== brokerId);
     if (others.length === isr.length || canWrite(brokerId, name) || !others.some((id) => canWrite(id, name))) return undefined;
-    return { isr: others };
+    return leader === brokerId ? handOverFirst : { isr: others };
   });
 }
 
@@ -87,13 +92,13 @@ export function relieveSlowBroker(view: MetadataView, brokerId: number): Steps<M
   return changePartitions(view, (partition, { id: topicId, name }) => {
     const { isr, leader } = partition;
     if (!isr.includes(brokerId)) return undefined;
+    if (leader === brokerId) return handOverFirst;
     // Count only fast replicas. Otherwise the partition would lose a copy, and still be slow.
     const othersInSync = isr.filter((id) => canWriteQuicklyTo(name, image.brokers.get(id))).length;
     if (othersInSync === 0) return undefined;
     const minInsyncReplicas = configs.minInsyncReplicas(image, name, partition.partition);
-    if (!isSlowReplicaNeeded(image, { brokerId, topicId, partition, othersInSync, minInsyncReplicas }))
-      return { isr: isr.filter((id) => id !== brokerId) };
-    return leader === brokerId ? { election: 'online' } : undefined;
+    const isNeeded = isSlowReplicaNeeded(image, { brokerId, topicId, partition, othersInSync, minInsyncReplicas });
+    return isNeeded ? undefined : { isr: isr.filter((id) => id !== brokerId) };
   });
 }
 
@@ -134,6 +139,6 @@ export function* changePartitions(view: MetadataView, targetOf: FindTarget): Ste
 function describeState(partition: PartitionImage): string {
   const { leader, leaderRecoveryState, replicas, directories, isr, elr, lastKnownElr, addingReplicas, removingReplicas } = partition;
   // The record of an unclean election contains a leader epoch.
-  const epochs = `${partition.leaderEpoch} ${partition.uncleanLeaderEpoch}`;
-  return `${leader} ${epochs} ${leaderRecoveryState} ${replicas} ${directories} ${isr} ${elr} ${lastKnownElr} ${addingReplicas} ${removingReplicas}`;
+  const leadership = `${leader} ${partition.leaderEpoch} ${partition.uncleanLeaderEpoch} ${partition.successor} ${partition.damagedReplicas}`;
+  return `${leadership} ${leaderRecoveryState} ${replicas} ${directories} ${isr} ${elr} ${lastKnownElr} ${addingReplicas} ${removingReplicas}`;
 }

@@ -33,7 +33,8 @@ describe('partition reassignments', () => {
       leaderEpoch: 0,
     });
     expect(cluster.alterPartition('orders', [1, 2, 3, 4])).toMatchObject({ errorCode: 'NONE' });
-    expect(cluster.alterPartition('orders', [1, 2, 3, 4, 5])).toMatchObject({ errorCode: 'NEW_LEADER_ELECTED' });
+    expect(cluster.alterPartition('orders', [1, 2, 3, 4, 5])).toMatchObject({ errorCode: 'NONE' });
+    cluster.handOver();
 
     expect(cluster.partition('orders')).toMatchObject({
       replicas: [3, 4, 5],
@@ -55,12 +56,13 @@ describe('partition reassignments', () => {
     expect(cluster.partition('orders')).toMatchObject({ replicas: [1, 3], isr: [1, 3], leader: 1, leaderEpoch: 1 });
   });
 
-  test('a reassignment that only reorders or removes replicas completes immediately', () => {
+  test('a reassignment that only reorders or removes replicas copies nothing', () => {
     const cluster = createClusterWithReplicas([1, 2, 3]);
 
     cluster.reassign('orders', [2, 3, 1]);
     expect(cluster.partition('orders')).toMatchObject({ replicas: [2, 3, 1], leader: 1, leaderEpoch: 0, addingReplicas: [] });
     cluster.reassign('orders', [2]);
+    cluster.handOver();
 
     expect(cluster.partition('orders')).toMatchObject({ replicas: [2], isr: [2], leader: 2, leaderEpoch: 1, removingReplicas: [] });
   });
@@ -70,8 +72,9 @@ describe('partition reassignments', () => {
     cluster.alterPartition('orders', [1, 2]);
 
     cluster.reassign('orders', [2, 3]);
-    expect(cluster.partition('orders')).toMatchObject({ replicas: [2, 3, 1], removingReplicas: [1], isr: [1, 2] });
+    expect(cluster.partition('orders')).toMatchObject({ replicas: [2, 3, 1], removingReplicas: [1], isr: [1, 2], successor: -1 });
     cluster.alterPartition('orders', [1, 2, 3]);
+    cluster.handOver();
 
     expect(cluster.partition('orders')).toMatchObject({ replicas: [2, 3], isr: [2, 3], leader: 2 });
   });

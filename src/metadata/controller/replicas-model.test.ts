@@ -48,6 +48,7 @@ const step = fc.oneof(
     }),
   },
   { weight: 1, arbitrary: fc.record({ act: fc.constant('balance' as const) }) },
+  { weight: 2, arbitrary: fc.record({ act: fc.constant('hand over' as const) }) },
   { weight: 1, arbitrary: fc.record({ act: fc.constant('damage' as const), nth: partitionIndex, broker, repair: fc.boolean() }) },
   {
     weight: 2,
@@ -288,6 +289,9 @@ function act(cluster: DataCluster, one: Step): void {
     case 'balance':
       cluster.balanceLeaders();
       return;
+    case 'hand over':
+      cluster.handOver();
+      return;
     case 'damage':
       cluster.damageReplica(one.nth, one.broker, one.repair);
       return;
@@ -329,11 +333,13 @@ function checkPartition(cluster: DataCluster, { topic, partition, key }: ReturnT
   assertInvariant(!hasEnough || elr.length === 0, 'the ELR is empty if enough replicas are in sync (P4)', where);
   assertInvariant(!isr.some((id) => cluster.image.brokers.get(id)?.fenced !== false), 'no ISR member is fenced (P7)', where);
   assertInvariant(leader === -1 || isr.includes(leader), 'the leader is in the ISR', where);
+  const { successor } = partition;
+  assertInvariant(successor === -1 || (successor !== leader && isr.includes(successor)), 'a successor is an in-sync follower', where);
   const lacksRecords = (id: number) => canLead(cluster.image, partition, id) && cluster.logOf(key, id) < cluster.acknowledgedOffsetOf(key);
   assertInvariant(!eligible.some(lacksRecords), 'eligible replicas have all acknowledged records (P5)', where);
 }
 
-function checkPartitionChange(one: Step, topic: string, before: PartitionImage, after: PartitionImage): void {
+function checkPartitionChange({ image }: DataCluster, one: Step, topic: string, before: PartitionImage, after: PartitionImage): void {
   if (after === before) return;
   const where = () => [topic, one, before, after];
   const epochs = after.leaderEpoch - before.leaderEpoch;
@@ -345,6 +351,8 @@ function checkPartitionChange(one: Step, topic: string, before: PartitionImage, 
   );
   if (after.leader === before.leader) return;
   assertInvariant(epochs > 0, 'the leader epoch increases when the leader changes', where);
+  const isPlanned = ['move', 'elect', 'balance', 'alter', 'min'].includes(one.act);
+  assertInvariant(!isPlanned || !canLead(image, before, before.leader), 'only a handover replaces a working leader (P17)', where);
   const mayBeUnclean = after.leaderRecoveryState === 1 && (topic === 'os' || (one.act === 'elect' && one.type === 'unclean'));
   // One AlterPartition request can add a replica to the ISR and complete a reassignment, which can make this replica the leader.
   const wasEligible = one.act === 'alter' || [...before.isr, ...before.elr].includes(after.leader);
@@ -362,9 +370,12 @@ function restartAndCheckReassignments(cluster: DataCluster): void {
   for (const id of brokerIds) cluster.restart(id, true, false);
   for (const id of brokerIds) cluster.heartbeat(id);
   for (const id of brokerIds) cluster.readMetadata(id);
-  for (const [index, { partition }] of cluster.all().entries()) {
-    const before = partition;
-    cluster.requestIsr(index, partition.replicas);
+  for (const index of cluster.all().keys()) {
+    const before = cluster.all()[index]!.partition;
+    cluster.requestIsr(index, before.replicas);
+    cluster.handOver();
+    cluster.commit();
+    for (const id of brokerIds) cluster.readMetadata(id);
     const after = cluster.all()[index]!.partition;
     if (before.leader === -1 || !before.replicas.every((id) => canLead(cluster.image, before, id))) continue;
     const target = before.replicas.filter((id) => !before.removingReplicas.includes(id));
@@ -391,7 +402,7 @@ test('after random failures of brokers and disks, no clean election loses an ack
           const old = before.topics.byId(topic.id)?.partitions[partition.partition];
           if (old === undefined || one.act === 'lose') continue;
           cluster.truncateToLeader(old, partition, key);
-          checkPartitionChange(one, topic.name, old, partition);
+          checkPartitionChange(cluster, one, topic.name, old, partition);
         }
         if (!['lose', 'pass', 'heartbeat'].includes(one.act)) expectOneChangePerPartition(cluster, records);
         for (const each of cluster.all()) {

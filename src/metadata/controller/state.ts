@@ -11,6 +11,8 @@ import type { BrokerSessions } from './sessions.ts';
 export interface Decision<Response> {
   readonly records: readonly MetadataRecord[];
   readonly response: Response;
+  /** Set if the records start something that ends later. Returns the response for committed metadata in which it has ended. */
+  readonly finalResponse?: (image: MetadataImage) => Response | undefined;
   /** Logged after the records are appended. */
   readonly warnings?: readonly Warning[];
 }

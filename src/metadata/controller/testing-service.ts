@@ -93,6 +93,7 @@ export class TestService {
       cordonedLogDirs: null,
       mayVote: true,
       logPositions: [],
+      damageChanges: [],
       typicalSyncMs: -1,
       ...changes,
     };

@@ -1,7 +1,7 @@
 /** Test helpers: a controller without a metadata log. The metadata records that result from a request are applied immediately. */
 import { finishSteps, type MaybeSteps, SeededRandom } from '#platform';
 import type { AlterPartitionRequest } from '#protocol/apis/alter-partition.ts';
-import type { BrokerHeartbeatResponseInput } from '#protocol/apis/broker-heartbeat.ts';
+import type { BrokerHeartbeatRequest, BrokerHeartbeatResponseInput } from '#protocol/apis/broker-heartbeat.ts';
 import type { BrokerRegistrationRequest } from '#protocol/apis/broker-registration.ts';
 import type { CreateTopicsRequest, CreateTopicsResponseInput } from '#protocol/apis/create-topics.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
@@ -69,6 +69,7 @@ export interface AlterPartitionChanges {
   readonly leaderEpoch?: number;
   readonly partitionEpoch?: number;
   readonly leaderRecoveryState?: number;
+  readonly successor?: number;
   /** Broker epochs of the ISR members. Default: the epochs of their current registrations. */
   readonly epochs?: ReadonlyMap<number, bigint>;
   readonly version?: number;
@@ -141,6 +142,7 @@ export class TestCluster {
       cordonedLogDirs?: string[];
       logPositions?: ReportedLog[];
       typicalSyncMs?: number;
+      damageChanges?: BrokerHeartbeatRequest['damageChanges'];
     } = {},
   ): BrokerHeartbeatResponseInput {
     const request = {
@@ -153,6 +155,7 @@ export class TestCluster {
       cordonedLogDirs: null,
       mayVote: true,
       logPositions: [],
+      damageChanges: [],
       typicalSyncMs: -1,
       ...changes,
     };
@@ -227,7 +230,7 @@ export class TestCluster {
   /** Creates the AlterPartition request of the leader of partition 0, by default with current epochs. */
   alterPartitionRequest(topic: string, isr: readonly number[], changes: AlterPartitionChanges = {}): AlterPartitionRequest {
     const { id } = this.image.topics.byName(topic)!;
-    const partition = this.partition(topic);
+    const partition = this.partitions(topic)[changes.partitionIndex ?? 0] ?? this.partition(topic);
     const brokerId = changes.brokerId ?? partition.leader;
     const epochOf = (member: number) => changes.epochs?.get(member) ?? this.image.brokers.get(member)?.epoch ?? -1n;
     return {
@@ -244,6 +247,7 @@ export class TestCluster {
               newIsrWithEpochs: changes.version === 2 ? [] : isr.map((member) => ({ brokerId: member, brokerEpoch: epochOf(member) })),
               leaderRecoveryState: changes.leaderRecoveryState ?? 0,
               partitionEpoch: changes.partitionEpoch ?? partition.partitionEpoch,
+              successor: changes.successor ?? -2,
             },
           ],
         },
@@ -255,6 +259,13 @@ export class TestCluster {
   alterPartition(topic: string, isr: readonly number[], changes: AlterPartitionChanges = {}) {
     const request = this.alterPartitionRequest(topic, isr, changes);
     return this.execute(alterPartition(this.controller, request, changes.version ?? 3)).topics[0]!.partitions[0]!;
+  }
+
+  /** Lets each leader with a successor hand its partition over. */
+  handOver(): void {
+    for (const { name, partitions } of this.image.topics.all())
+      for (const { partition, isr, successor } of partitions)
+        if (successor !== -1) this.alterPartition(name, isr, { partitionIndex: partition, successor });
   }
 
   /** The current metadata of partition 0 of a topic. */

@@ -29,6 +29,8 @@ test('partitions of a new topic are assigned round-robin to the brokers in id or
     lastKnownElr: [],
     uncleanLeaderEpoch: -1,
     tieredLogStartOffset: -1n,
+    successor: -1,
+    damagedReplicas: [],
     addingReplicas: [],
     removingReplicas: [],
     leader: 2,

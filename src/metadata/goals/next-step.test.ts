@@ -55,6 +55,7 @@ class GoalCluster extends TestCluster {
           this.alterPartition(name, running, { partitionIndex: partition, brokerId: leader, leaderEpoch, partitionEpoch });
       }
     }
+    this.handOver();
   }
 
   settle(): void {

@@ -116,13 +116,14 @@ function openReplicationFactors({ image }: ControllerState, { replicationFactors
   return new Map([...replicationFactors].filter(isOpen));
 }
 
-/** True if a preferred leader can lead, but is not in sync yet. */
+/** True if a preferred leader can lead, but does not lead yet. */
 function awaitsPreferredLeader({ image }: ControllerState): boolean {
   return image.topics
     .all()
     .some(({ name, partitions }) =>
       partitions.some(
-        ({ leader, replicas: [first] }) => leader !== -1 && leader !== first && canWriteQuicklyTo(name, image.brokers.get(first!)),
+        ({ leader, damagedReplicas, replicas: [first] }) =>
+          leader !== -1 && leader !== first && !damagedReplicas.includes(first!) && canWriteQuicklyTo(name, image.brokers.get(first!)),
       ),
     );
 }

@@ -122,6 +122,7 @@ function isSamePartition(a: PartitionImage, b: PartitionImage): boolean {
   return (
     a === b ||
     (a.leader === b.leader &&
+      a.successor === b.successor &&
       a.leaderEpoch === b.leaderEpoch &&
       a.partitionEpoch === b.partitionEpoch &&
       a.leaderRecoveryState === b.leaderRecoveryState &&
@@ -131,6 +132,7 @@ function isSamePartition(a: PartitionImage, b: PartitionImage): boolean {
       isSameList(a.directories, b.directories) &&
       isSameList(a.isr, b.isr) &&
       isSameList(a.elr, b.elr) &&
+      isSameList(a.damagedReplicas, b.damagedReplicas) &&
       isSameList(a.lastKnownElr, b.lastKnownElr) &&
       isSameList(a.addingReplicas, b.addingReplicas) &&
       isSameList(a.removingReplicas, b.removingReplicas))

@@ -291,6 +291,8 @@ export class ImageBuilder {
       addingReplicas: value.addingReplicas,
       removingReplicas: value.removingReplicas,
       leader: value.leader,
+      successor: value.successor,
+      damagedReplicas: value.damagedReplicas,
       leaderEpoch: value.leaderEpoch,
       partitionEpoch: value.partitionEpoch,
       leaderRecoveryState: value.leaderRecoveryState,
@@ -368,6 +370,8 @@ export function applyPartitionChange(partition: PartitionImage, change: Partitio
     addingReplicas: change.addingReplicas ?? partition.addingReplicas,
     removingReplicas: change.removingReplicas ?? partition.removingReplicas,
     leader: change.leader === noLeaderChange ? partition.leader : change.leader,
+    successor: change.successor === noLeaderChange ? partition.successor : change.successor,
+    damagedReplicas: change.damagedReplicas ?? partition.damagedReplicas,
     leaderEpoch: change.leader === noLeaderChange ? partition.leaderEpoch : nextEpoch(partition.leaderEpoch),
     partitionEpoch: nextEpoch(partition.partitionEpoch),
     leaderRecoveryState: change.leaderRecoveryState === -1 ? partition.leaderRecoveryState : change.leaderRecoveryState,
@@ -382,7 +386,7 @@ export function nextEpoch(epoch: number): number {
   return Math.min(epoch + 1, maxEpoch);
 }
 
-/** Value of the leader field in a partition change record that does not set the leader. */
+/** Value of the fields `leader` and `successor` in a partition change record that does not set them. */
 export const noLeaderChange = -2;
 /** Value of `uncleanLeaderEpoch` in a partition change record that does not change it. */
 export const noUncleanEpochChange = -2;

@@ -19,6 +19,10 @@ export interface PartitionImage {
   readonly removingReplicas: readonly number[];
   /** Broker id of the leader; -1 if the partition has none. */
   readonly leader: number;
+  /** The in-sync replica to which the leader should hand the partition over; -1 if no change of the leader is planned. */
+  readonly successor: number;
+  /** The replicas with damaged offsets. They lead only if no intact replica can. */
+  readonly damagedReplicas: readonly number[];
   readonly leaderEpoch: number;
   readonly partitionEpoch: number;
   /** 1 if the leader is recovering after an unclean leader election, otherwise 0. */

@@ -81,6 +81,8 @@ function partitionRecord(topicId: string, partition: PartitionImage): MetadataRe
       removingReplicas: [...partition.removingReplicas],
       addingReplicas: [...partition.addingReplicas],
       leader: partition.leader,
+      successor: partition.successor,
+      damagedReplicas: [...partition.damagedReplicas],
       leaderRecoveryState: partition.leaderRecoveryState,
       uncleanLeaderEpoch: partition.uncleanLeaderEpoch,
       tieredLogStartOffset: partition.tieredLogStartOffset,

@@ -1,3 +1,4 @@
+import { alterPartitionRequestExtensions } from '../extensions/tagged-fields.ts';
 import {
   array,
   defineApi,
@@ -32,6 +33,7 @@ export const alterPartition = defineApi({
         leaderRecoveryState: int8({ default: 0 }),
         /** The partition epoch that the leader knows. The controller rejects the request if the partition has a newer epoch. */
         partitionEpoch: int32(),
+        ...alterPartitionRequestExtensions,
       }),
     }),
   },

@@ -54,6 +54,14 @@ export const brokerHeartbeatRequestExtensions = {
   ),
   /** How long an fsync has recently taken; -1 if that is unknown. The controller compares it among the brokers. */
   typicalSyncMs: int32({ versions: '0+', tag: 10_002, default: -1 }),
+  /** The broker's replicas for which `damagedReplicas` in its metadata is outdated. */
+  damageChanges: array({ topicId: uuid(), partition: int32(), isDamaged: bool() }, { versions: '0+', tag: 10_003 }),
+};
+
+/** Fields of a partition in an AlterPartition request. */
+export const alterPartitionRequestExtensions = {
+  /** Ends a handover instead of changing the ISR: the in-sync replica that has all records of the leader, or -1 to cancel. */
+  successor: int32({ versions: '2+', tag: 10_000, default: -2 }),
 };
 
 /** Fields of a Fetch request. */
@@ -163,6 +171,10 @@ export const partitionRecordExtensions = {
   uncleanLeaderEpoch: int32({ tag: 10_000, default: -1 }),
   /** The log start offset of a partition whose oldest records may be only in the bucket; -1 if it is not tiered. */
   tieredLogStartOffset: int64({ tag: 10_001, default: -1n }),
+  /** The in-sync replica to which the leader should hand the partition over; -1 if there is none. */
+  successor: int32({ tag: 10_002, default: -1 }),
+  /** The replicas with damaged offsets that are not repaired yet. */
+  damagedReplicas: array(int32(), { tag: 10_003 }),
 };
 
 /** Fields of a PartitionChangeRecord. */
@@ -171,6 +183,10 @@ export const partitionChangeRecordExtensions = {
   uncleanLeaderEpoch: int32({ tag: 10_000, default: -2 }),
   /** See {@link partitionRecordExtensions}; -2 if unchanged. */
   tieredLogStartOffset: int64({ tag: 10_001, default: -2n }),
+  /** See {@link partitionRecordExtensions}; -2 if unchanged. */
+  successor: int32({ tag: 10_002, default: -2 }),
+  /** See {@link partitionRecordExtensions}; null if unchanged. */
+  damagedReplicas: array(int32(), { tag: 10_003, nullable: '0+', default: null }),
 };
 
 /** Fields of a VotersRecord. @param voter the fields of one voter */

@@ -1,0 +1,276 @@
+import { expect, onTestFinished, vi } from 'vitest';
+import { buildRecordBatch, type ErrorName, KafkaError } from '#protocol';
+import { electLeaders } from '#protocol/apis/elect-leaders.ts';
+import { produce } from '#protocol/apis/produce.ts';
+import { ControllerChannel } from '../../src/broker/requests/controller-channel.ts';
+import { SimulatedClient } from '../clients/simulated-client.ts';
+import { brokerPort } from '../simulated-cluster.ts';
+import { scenario } from './scenario.ts';
+import type { ScenarioCluster } from './scenario-cluster.ts';
+
+const manual = { brokers: 3, seeds: 1, properties: { 'auto.leader.rebalance.enable': 'false' } };
+const idOf = (cluster: ScenarioCluster, name: string) => cluster.cluster.broker(name)!.raft.nodeId;
+
+/** Sends records to the leader of `orders` at a fixed interval, without waiting for responses. */
+class Writer {
+  readonly acknowledged: string[] = [];
+  readonly refused: string[] = [];
+  /** The longest time without an acknowledgement. */
+  longestPauseMs = 0;
+  readonly #cluster: ScenarioCluster;
+  readonly #client: SimulatedClient;
+  readonly #timer: { cancel(): void };
+  #lastAt: number;
+  #count = 0;
+
+  constructor(cluster: ScenarioCluster, { acks = 1, intervalMs = 10 } = {}) {
+    this.#cluster = cluster;
+    this.#client = new SimulatedClient(cluster.world, `writer-${acks}`, []);
+    this.#lastAt = cluster.world.nowMs;
+    this.#timer = this.#client.clock.every(intervalMs, () => void this.#write(acks));
+  }
+
+  stop(): void {
+    this.#timer.cancel();
+  }
+
+  /** Stops, and expects that the log has each acknowledged record, and that no broker has set records aside. */
+  async expectNoLoss(): Promise<Set<string>> {
+    await this.#cluster.runForMs(200);
+    this.stop();
+    this.longestPauseMs = Math.max(this.longestPauseMs, this.#cluster.world.nowMs - this.#lastAt);
+    this.#cluster.endAllFaults();
+    await this.#cluster.waitUntilReady();
+    const leader = () => this.#cluster.replicaOn(this.#cluster.leaderOf('orders'), 'orders');
+    await this.#cluster.waitUntil(() => leader().leader !== undefined && !leader().isWaitingForFollowers);
+    await this.#cluster.runForMs(1000);
+    const stored = new Set((await this.#cluster.readAll('orders')).records.map(({ value }) => value));
+    const lost = this.acknowledged.filter((value) => !stored.has(value));
+    expect(lost, 'P17: lost records').toEqual([]);
+    expect(this.#cluster.cluster.running.flatMap(({ broker }) => broker.telemetry.services.logDirectory.setAside.items)).toEqual([]);
+    expect(this.acknowledged.length).toBeGreaterThan(10);
+    return stored;
+  }
+
+  async #write(acks: number): Promise<void> {
+    const { cluster, history, world } = this.#cluster;
+    const topicId = cluster.latestImage!.topics.byName('orders')!.id;
+    const value = `writer${acks}:${this.#count++}:`;
+    history.recordSend(topicId, 0, value);
+    const records = buildRecordBatch({ records: [{ value: Buffer.from(value) }], timestamp: this.#client.clock.now() });
+    const request = { transactionalId: null, acks, timeoutMs: 5000, topicData: [{ topicId, partitionData: [{ index: 0, records }] }] };
+    const response = await this.#client.send({ host: this.#cluster.leaderOf('orders'), port: brokerPort }, produce, request);
+    if (response === undefined) return;
+    if (response.responses[0]!.partitionResponses[0]!.errorCode !== 'NONE') return void this.refused.push(value);
+    this.acknowledged.push(value);
+    this.longestPauseMs = Math.max(this.longestPauseMs, world.nowMs - this.#lastAt);
+    this.#lastAt = world.nowMs;
+  }
+}
+
+/** Creates the topic `orders`, whose preferred leader does not lead. @returns the leader, the preferred leader and the third replica */
+async function setUp(cluster: ScenarioCluster): Promise<[string, string, string]> {
+  await cluster.createTopic('orders');
+  const [leader, ...followers] = [cluster.leaderOf('orders'), ...cluster.followersOf('orders')] as [string, string, string];
+  const replicas = [...followers, leader].map((name) => idOf(cluster, name));
+  await cluster.startReassignment('orders', replicas);
+  await cluster.runForMs(100);
+  return [leader, ...followers];
+}
+
+/** Lets a follower lag, but not the metadata: its fsyncs of `orders` take longer. */
+function delay(cluster: ScenarioCluster, name: string, ms: number): void {
+  const { replicaManager } = cluster.cluster.broker(name)!;
+  const { log } = replicaManager.partitions.replica('orders', 0)!;
+  const { clock } = cluster.world.node(name).platform;
+  const flush = log.flush.bind(log);
+  log.flush = () => new Promise<void>((resolve) => clock.after(ms, resolve)).then(flush);
+}
+
+async function elect(cluster: ScenarioCluster): Promise<ErrorName | undefined> {
+  const client = new SimulatedClient(cluster.world, `admin-${cluster.world.nowMs}`, cluster.cluster.addresses.slice());
+  const request = { electionType: 0, topicPartitions: [{ topic: 'orders', partitions: [0] }], timeoutMs: 20_000 };
+  const to = { host: cluster.cluster.controller!, port: brokerPort };
+  const response = await cluster.waitFor(client.send(to, electLeaders, request, { timeoutMs: 25_000 }));
+  return response?.replicaElectionResults[0]?.partitionResult[0]?.errorCode as ErrorName | undefined;
+}
+
+const moves: Record<string, (cluster: ScenarioCluster, leader: string) => Promise<unknown>> = {
+  'an election': async (cluster) => expect(await elect(cluster)).toBe('NONE'),
+  'the return of the preferred leader': (cluster) =>
+    cluster.alterConfigs([{ type: 'broker', name: '', configs: { 'auto.leader.rebalance.enable': 'true' } }]),
+  'a reassignment': (cluster) => cluster.reassign('orders', cluster.partitionImage('orders').replicas.slice(0, 2)),
+  'a stop': (cluster, leader) => cluster.waitFor(cluster.cluster.stop(leader)),
+};
+
+for (const [name, move] of Object.entries(moves)) {
+  scenario(`P17: ${name} loses no record with acks=1, and responds to all waiting writes`, manual, async (cluster) => {
+    const [leader, successor, third] = await setUp(cluster);
+    for (const follower of [successor, third]) delay(cluster, follower, 60);
+    const [fast, durable] = [new Writer(cluster, { intervalMs: 20 }), new Writer(cluster, { acks: -1, intervalMs: 100 })];
+    await cluster.runForMs(500);
+
+    await move(cluster, leader);
+    await cluster.waitUntil(() => cluster.leaderOf('orders') === successor);
+
+    durable.stop();
+    const stored = await fast.expectNoLoss();
+    expect(fast.longestPauseMs).toBeLessThan(400);
+    expect(durable.refused.filter((value) => stored.has(value))).toEqual([]);
+  });
+}
+
+scenario('an election whose successor lags is cancelled without a pause', manual, async (cluster) => {
+  const [leader, successor] = await setUp(cluster);
+  delay(cluster, successor, 1500);
+  const writer = new Writer(cluster, { intervalMs: 50 });
+  await cluster.runForMs(2000);
+
+  expect(await elect(cluster)).toBe('PREFERRED_LEADER_NOT_AVAILABLE');
+
+  expect(cluster.partitionImage('orders')).toMatchObject({ leader: idOf(cluster, leader), successor: -1 });
+  await writer.expectNoLoss();
+  expect(writer.refused).toEqual([]);
+});
+
+scenario('an election whose successor stalls is cancelled after a short pause', manual, async (cluster) => {
+  const [leader, successor] = await setUp(cluster);
+  const writer = new Writer(cluster, { intervalMs: 20 });
+  await cluster.runForMs(500);
+  delay(cluster, successor, 2500);
+  await cluster.runForMs(60);
+
+  expect(await elect(cluster)).toBe('PREFERRED_LEADER_NOT_AVAILABLE');
+
+  expect(cluster.leaderOf('orders')).toBe(leader);
+  await writer.expectNoLoss();
+  expect(writer.longestPauseMs).toBeGreaterThan(400);
+  expect(writer.longestPauseMs).toBeLessThan(900);
+});
+
+scenario('a reassignment ends although its successors always lag', manual, async (cluster) => {
+  const [leader, ...followers] = await setUp(cluster);
+  for (const follower of followers) delay(cluster, follower, 800);
+  const writer = new Writer(cluster, { intervalMs: 100 });
+  await cluster.runForMs(2000);
+
+  await moves['a reassignment']!(cluster, leader);
+
+  await writer.expectNoLoss();
+  expect(writer.longestPauseMs).toBeLessThan(2000);
+});
+
+scenario('P17: a stopping leader passes over a follower that lags', manual, async (cluster) => {
+  const [leader, preferred, third] = await setUp(cluster);
+  delay(cluster, preferred, 3000);
+  const writer = new Writer(cluster, { intervalMs: 50 });
+  await cluster.runForMs(1000);
+
+  await cluster.waitFor(cluster.cluster.stop(leader));
+
+  expect(cluster.leaderOf('orders')).toBe(third);
+  await writer.expectNoLoss();
+  expect(writer.longestPauseMs).toBeLessThan(1000);
+});
+
+scenario('P17: a stopping leader waits for followers that need seconds', manual, async (cluster) => {
+  const [leader, ...followers] = await setUp(cluster);
+  for (const follower of followers) delay(cluster, follower, 1500);
+  const writer = new Writer(cluster, { intervalMs: 50 });
+  await cluster.runForMs(1700);
+
+  await cluster.waitFor(cluster.cluster.stop(leader));
+
+  await writer.expectNoLoss();
+});
+
+scenario('a leader that dies during its handover is replaced at once', manual, async (cluster) => {
+  const [leader, successor] = await setUp(cluster);
+  delay(cluster, successor, 1500);
+  const writer = new Writer(cluster, { intervalMs: 50 });
+  await cluster.runForMs(2000);
+  await cluster.startReassignment('orders', cluster.partitionImage('orders').replicas.slice(0, 2));
+  await cluster.waitUntil(() => cluster.partitionImage('orders').successor !== -1);
+  writer.stop();
+
+  cluster.crash(leader);
+
+  await cluster.waitUntil(() => cluster.leaderOf('orders') === successor, undefined, 1500);
+});
+
+scenario('P17: a leader without a response to its proposal acknowledges only committed records', manual, async (cluster) => {
+  const [leader, successor] = await setUp(cluster);
+  delay(cluster, successor, 60);
+  const writer = new Writer(cluster, { intervalMs: 20 });
+  const replica = cluster.replicaOn(leader, 'orders');
+  const held = Promise.withResolvers<void>();
+  const { send } = ControllerChannel.prototype;
+  const spy = vi.spyOn(ControllerChannel.prototype, 'send').mockImplementation(async function (this: ControllerChannel, ...args) {
+    if (args[0].name === 'AlterPartition') await held.promise;
+    return send.apply(this, args);
+  });
+  onTestFinished(() => spy.mockRestore());
+  await cluster.startReassignment('orders', cluster.partitionImage('orders').replicas.slice(0, 2));
+  await cluster.waitUntil(() => replica.leader!.proposal !== undefined);
+  const before = writer.acknowledged.length;
+
+  await cluster.runForMs(2000);
+  expect(writer.acknowledged.length).toBeGreaterThan(before + 20);
+  held.resolve();
+  await cluster.waitUntil(() => cluster.leaderOf('orders') === successor);
+
+  await writer.expectNoLoss();
+});
+
+scenario('P17: a cancelled reassignment lets its added leader hand over', { ...manual, brokers: 5 }, async (cluster) => {
+  await cluster.createTopic('orders', { replicationFactor: 2 });
+  const original = cluster.partitionImage('orders').replicas;
+  const [added, absent] = cluster.names.filter((name) => !original.includes(idOf(cluster, name))) as [string, string];
+  const target = [idOf(cluster, added), idOf(cluster, absent)];
+  cluster.disconnect(absent, cluster.leaderOf('orders'));
+  cluster.disconnect(absent, added);
+  await cluster.startReassignment('orders', target);
+  await cluster.waitUntil(() => cluster.partitionImage('orders').isr.includes(target[0]!));
+  expect(await elect(cluster)).toBe('NONE');
+  for (const id of original) delay(cluster, cluster.cluster.hostNameOf(id)!, 60);
+  const writer = new Writer(cluster, { intervalMs: 20 });
+  await cluster.runForMs(500);
+
+  await cluster.reassign('orders', original);
+
+  await writer.expectNoLoss();
+});
+
+scenario(
+  'a damaged leader without room for its repair hands over, and returns only after the repair',
+  { brokers: 3, seeds: 1 },
+  async (cluster) => {
+    await cluster.createTopic('orders');
+    const leader = cluster.leaderOf('orders');
+    for (const value of 'abc') await cluster.produce('orders', value);
+    await cluster.runForMs(1500);
+    await cluster.waitFor(cluster.cluster.stop(leader));
+    const { disk } = cluster.world.node(leader);
+    const { path } = disk.files().find((file) => file.path.endsWith('orders-0/00000000000000000000.log'))!;
+    disk.flipBit(path, 66);
+    cluster.cluster.damagedReplicas.add(`${leader}:orders-0`);
+    cluster.start(leader);
+    await cluster.waitUntil(() => cluster.leaderOf('orders') === leader);
+    const { damagedLogs } = cluster.cluster.broker(leader)!.telemetry.services.logDirectory;
+    const repair = damagedLogs.repair;
+    damagedLogs.repair = () => Promise.reject(new KafkaError('KAFKA_STORAGE_ERROR', 'no room'));
+    const writer = new Writer(cluster, { intervalMs: 200 });
+    const from = cluster.world.nowMs;
+
+    expect(await cluster.consumeRecord('orders', 0n)).toBe('a');
+
+    expect(cluster.world.nowMs - from).toBeLessThan(5000);
+    const { leaderEpoch } = cluster.partitionImage('orders');
+    await cluster.runForMs(12_000);
+    expect(cluster.partitionImage('orders')).toMatchObject({ leaderEpoch, damagedReplicas: [idOf(cluster, leader)] });
+    damagedLogs.repair = repair;
+    await cluster.waitUntil(() => cluster.leaderOf('orders') === leader);
+    await writer.expectNoLoss();
+    cluster.cluster.damagedReplicas.clear();
+  },
+);

@@ -1,0 +1,102 @@
+import { expect, test } from 'vitest';
+import { alterPartition } from './alter-partition.ts';
+import { electLeaders } from './elect-leaders.ts';
+import { createReplicatedCluster, type TestCluster } from './testing.ts';
+
+/** Broker 1 leads, and broker 3 is the preferred leader. */
+function createCluster(): TestCluster {
+  const cluster = createReplicatedCluster();
+  cluster.reassign('orders', [3, 2, 1]);
+  return cluster;
+}
+
+function reportDamage(cluster: TestCluster, brokerId: number, isDamaged = true): void {
+  cluster.heartbeat(brokerId, { damageChanges: [{ topicId: cluster.image.topics.byName('orders')!.id, partition: 0, isDamaged }] });
+}
+
+const cancel = (cluster: TestCluster) => cluster.alterPartition('orders', [], { successor: -1 });
+
+test('a preferred election names a successor, which survives a change of the ISR and of the controller (P17)', () => {
+  const cluster = createCluster();
+
+  cluster.elect('orders');
+  cluster.alterPartition('orders', [1, 3]);
+  cluster.replaceController();
+  expect(cluster.partition('orders')).toMatchObject({ leader: 1, successor: 3, leaderEpoch: 0 });
+  cluster.handOver();
+
+  expect(cluster.partition('orders')).toMatchObject({ leader: 3, successor: -1, leaderEpoch: 1, isr: [1, 3] });
+});
+
+test.each([
+  { end: (cluster: TestCluster) => cluster.handOver(), leader: 3, errorCode: 'NONE' },
+  { end: cancel, leader: 1, errorCode: 'PREFERRED_LEADER_NOT_AVAILABLE' },
+  { end: (cluster: TestCluster) => cluster.heartbeat(3, { wantFence: true }), leader: 1, errorCode: 'PREFERRED_LEADER_NOT_AVAILABLE' },
+  { end: (cluster: TestCluster) => cluster.heartbeat(1, { wantFence: true }), leader: 3, errorCode: 'NONE' },
+])('ElectLeaders responds with $errorCode when its handover has ended with leader $leader (%#)', ({ end, leader, errorCode }) => {
+  const cluster = createCluster();
+  cluster.balanceLeaders();
+  const decision = electLeaders(cluster.controller, { electionType: 0, topicPartitions: null, timeoutMs: 1000 });
+  expect(decision.finalResponse!(cluster.image)).toBeUndefined();
+
+  end(cluster);
+
+  expect(cluster.partition('orders')).toMatchObject({ leader, successor: -1 });
+  expect(decision.finalResponse!(cluster.image)!.replicaElectionResults[0]!.partitionResult).toMatchObject([{ errorCode }]);
+});
+
+test('a late copy of a proposal elects nobody, even if the first copy has changed nothing', () => {
+  const cluster = createCluster();
+  cluster.alterPartition('orders', [1, 2]);
+  const request = cluster.alterPartitionRequest('orders', [1, 2], { successor: 3 });
+  const send = () => cluster.execute(alterPartition(cluster.controller, request, 3)).topics[0]!.partitions[0]!.errorCode;
+
+  expect([send(), send()]).toEqual(['NONE', 'INVALID_UPDATE_VERSION']);
+  expect(cluster.partition('orders').leader).toBe(1);
+});
+
+test('a reassignment keeps its successor after a cancelled handover, and loses it when it is cancelled itself', () => {
+  const cluster = createReplicatedCluster();
+  cluster.reassign('orders', [3, 2]);
+  cancel(cluster);
+  expect(cluster.partition('orders')).toMatchObject({ leader: 1, successor: 3, removingReplicas: [1] });
+
+  cluster.reassign('orders', [1, 2, 3]);
+
+  expect(cluster.partition('orders')).toMatchObject({ leader: 1, successor: -1, replicas: [1, 2, 3] });
+});
+
+test('a cancelled reassignment removes an added leader only after its handover (P17)', () => {
+  const cluster = createReplicatedCluster().startBrokers(4, 5);
+  cluster.reassign('orders', [4, 5, 1]);
+  cluster.alterPartition('orders', [1, 2, 3, 4]);
+  cluster.elect('orders');
+  cluster.handOver();
+
+  for (const _ of ['first', 'again']) expect(cluster.reassign('orders', null).errorCode).toBe('NONE');
+  expect(cluster.partition('orders')).toMatchObject({ leader: 4, successor: 1, replicas: [1, 2, 3, 4] });
+  cluster.handOver();
+
+  expect(cluster.partition('orders')).toMatchObject({ leader: 1, replicas: [1, 2, 3], addingReplicas: [], removingReplicas: [] });
+});
+
+test('a damaged leader hands over to an intact replica, and leads again only after its repair', () => {
+  const cluster = createReplicatedCluster();
+  reportDamage(cluster, 2);
+  reportDamage(cluster, 1);
+  cluster.handOver();
+  expect(cluster.partition('orders')).toMatchObject({ leader: 3, isr: [1, 2, 3] });
+  expect(cluster.elect('orders').errorCode).toBe('PREFERRED_LEADER_NOT_AVAILABLE');
+
+  reportDamage(cluster, 1, false);
+
+  expect(cluster.elect('orders').errorCode).toBe('NONE');
+});
+
+test('a damaged leader stays if all replicas are damaged', () => {
+  const cluster = createReplicatedCluster();
+
+  for (const id of [1, 2, 3]) reportDamage(cluster, id);
+
+  expect(cluster.partition('orders')).toMatchObject({ leader: 1, successor: -1 });
+});
