@@ -11,6 +11,10 @@ export const campaigns: NamedPrograms = {
     summary: 'cut brokers apart while clients reach all of them, and measure how long producers wait (needs root)',
     command: ['test/campaigns/partition/main.ts'],
   },
+  handovers: {
+    summary: 'move leaders in every planned way under acks=1, and check every record',
+    command: ['test/campaigns/handovers/main.ts'],
+  },
   crash: {
     summary: 'kill all brokers at once under load, and check every acknowledged record',
     command: ['test/campaigns/crash/kill-all.ts'],

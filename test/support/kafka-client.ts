@@ -1,5 +1,15 @@
 import { type Address, NetworkError, NodeClock, NodeNetwork, silentLogger } from '#platform';
-import { batchesIn, type ErrorName, KafkaError, type LogRecord, type RecordBatch, zeroUuid } from '#protocol';
+import {
+  type Api,
+  batchesIn,
+  type ErrorName,
+  KafkaError,
+  type LogRecord,
+  type RecordBatch,
+  type RequestInput,
+  type ResponseOf,
+  zeroUuid,
+} from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { describeQuorum } from '#protocol/apis/describe-quorum.ts';
 import { fetch } from '#protocol/apis/fetch.ts';
@@ -126,6 +136,11 @@ export class KafkaClient {
   /** Names of all topics at the last {@link refresh}. */
   get topics(): string[] {
     return [...this.#topics.keys()];
+  }
+
+  /** Sends a request to the first broker that responds. */
+  send<A extends Api>(api: A, request: RequestInput<A>): Promise<ResponseOf<A>> {
+    return this.#sendToAnyBroker((address) => this.#client.send(address, api, request));
   }
 
   async createTopic(name: string, numPartitions: number, configs: Record<string, string> = {}): Promise<ErrorName> {
