@@ -27,7 +27,7 @@ test('a repeated AlterPartition request changes nothing and returns the current 
   expect(cluster.alterPartition('orders', [1, 2, 3])).toMatchObject({ errorCode: 'NONE', isr: [1, 2, 3], partitionEpoch: 0 });
 });
 
-test('after a handover to a replica that was not eligible, the shorter logs cannot be elected (C1)', () => {
+test('after a step-down for a replica that was not eligible, the shorter logs cannot be elected (C1)', () => {
   const cluster = createReplicatedCluster();
   cluster.alterPartition('orders', [1, 2]);
 
