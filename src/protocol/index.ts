@@ -73,7 +73,7 @@ export { RecordBatchBuilder } from './records/record-batch-builder.ts';
 export { InvalidRecordsError, maxListedRecords, type RecordError } from './records/record-errors.ts';
 export { filterBatch, recompressBatch } from './records/rewrite.ts';
 export type { RecordObserver } from './records/scan-records.ts';
-export { addToSequence } from './records/sequence.ts';
+export { addToSequence, firstDerivedProducerId } from './records/sequence.ts';
 export { VarintReader, writeVarint, writeVarlong } from './records/varint.ts';
 export {
   type Api,

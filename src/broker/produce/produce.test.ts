@@ -3,7 +3,7 @@ import { configRecord, newLeaderRecord, removeTopicRecord } from '#metadata/test
 import { baseOffsetOfCondition, buildRecordBatch, crc32c, RecordBatch, type RequestInput, type ResponseOf } from '#protocol';
 import { produce } from '#protocol/apis/produce.ts';
 import { readOptions } from '#replication/testing.ts';
-import { buildBatch, decodeFrame, ordersId, recordTexts, TestBroker } from '../testing.ts';
+import { buildBatch, decodeFrame, ordersId, recordTexts, recreatedOrdersId, TestBroker } from '../testing.ts';
 
 const versionsWithTopicNames = [3, 4, 5, 6, 7, 8, 9, 10, 11, 12];
 
@@ -42,13 +42,45 @@ describe('Produce', () => {
     expect(responses.map((frame) => only(decodeFrame(produce, 9, frame)).baseOffset)).toEqual([0n, 400n]);
   });
 
-  test('the first batch of an unknown idempotent producer may have any sequence, even in an empty partition, as in Kafka 4.4', async () => {
-    const broker = await startWithOrdersTopic();
-    const write = async (baseSequence: number) =>
-      only(await broker.send(produce, 9, buildProduceRequest(9, buildBatch(['a'], { producerId: 7n, producerEpoch: 0, baseSequence }))))
-        .errorCode;
+  describe('the first batch of an unknown idempotent producer', () => {
+    async function write(broker: TestBroker, baseSequence: number, producerId = 7n) {
+      const records = buildBatch([`${baseSequence}`], { producerId, producerEpoch: 0, baseSequence });
+      return only(await broker.send(produce, 9, buildProduceRequest(9, records))).errorCode;
+    }
 
-    expect([await write(5), await write(0), await write(6)]).toEqual(['NONE', 'OUT_OF_ORDER_SEQUENCE_NUMBER', 'NONE']);
+    test('must have sequence 0 in a partition that has never had a record (KAFKA-15591, I1)', async () => {
+      const broker = await startWithOrdersTopic();
+
+      expect([await write(broker, 1), await write(broker, 0), await write(broker, 1)]).toEqual([
+        'OUT_OF_ORDER_SEQUENCE_NUMBER',
+        'NONE',
+        'NONE',
+      ]);
+      expect(await recordTextsOf(broker)).toEqual(['0:0', '1:1']);
+    });
+
+    test('may have any sequence after another record, because its state may have expired (I6)', async () => {
+      const broker = await startWithOrdersTopic();
+      await write(broker, 0, 8n);
+
+      expect([await write(broker, 5), await write(broker, 0), await write(broker, 6)]).toEqual([
+        'NONE',
+        'OUT_OF_ORDER_SEQUENCE_NUMBER',
+        'NONE',
+      ]);
+    });
+
+    test.each([1, 2])('may have any sequence in a recreated topic, whose earlier replica was on broker %i (I6)', async (leader) => {
+      const broker = await startWithOrdersTopic([leader]);
+      broker.commitMetadata(removeTopicRecord(ordersId));
+      await broker.createTopic('orders', recreatedOrdersId);
+
+      expect(await write(broker, 5)).toBe('NONE');
+    });
+
+    test('may have any sequence if the producer id is derived from an Idempotency-Key', async () => {
+      expect(await write(await startWithOrdersTopic(), 5, 2n ** 62n)).toBe('NONE');
+    });
   });
 
   test.each([

@@ -5,6 +5,7 @@ import type { KnownTopic } from '#client';
 import { asGivenText, findOffsets, latestTimestamp, type ParsedRecord, recordJson } from '#client';
 import { isJsonArray, RecordJsonError } from '#notation';
 import type { Scheduler, Task } from '#platform';
+import { firstDerivedProducerId } from '#protocol';
 import { anonymous, type Principal } from '#transport';
 import { HttpProblem } from '../errors/problem.ts';
 import { jsonContentType, problemDetails } from '../errors/problem-format.ts';
@@ -22,8 +23,6 @@ import { hasSeveralObjects, locateProblem } from './write-problems.ts';
 
 const formType = 'application/x-www-form-urlencoded';
 
-/** First producer id for requests with an `Idempotency-Key`. Controllers assign producer ids from 0 upwards, so they never reach it. */
-const firstProducerId = 2n ** 62n;
 /** Limits the first sequence number to 30 bits. Sequence numbers have 31 bits, so those of all records in the request fit. */
 const sequenceMask = 2 ** 30 - 1;
 
@@ -260,7 +259,7 @@ function rejectForStreams({ headers }: FastifyRequest, query: WriteQuery): void 
  */
 function identifyRequest(key: string, topic: string, user: Principal, content: readonly (string | Buffer)[]): RecordsIdentity {
   const id = hash([`${user.type}:${user.name}`, topic, key]).readBigUInt64BE();
-  return { producerId: firstProducerId + (id % firstProducerId), baseSequence: hash(content).readUInt32BE() & sequenceMask };
+  return { producerId: firstDerivedProducerId + (id % firstDerivedProducerId), baseSequence: hash(content).readUInt32BE() & sequenceMask };
 }
 
 function hash(parts: readonly (string | Buffer)[]): Buffer {

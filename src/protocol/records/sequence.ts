@@ -4,3 +4,9 @@ const maxSequence = 0x7fffffff;
 export function addToSequence(sequence: number, count: number): number {
   return count > maxSequence - sequence ? count - (maxSequence - sequence) - 1 : sequence + count;
 }
+
+/**
+ * First producer id that is derived from an HTTP `Idempotency-Key`. Such a producer starts at any sequence number. Controllers assign
+ * producer ids from 0 upwards, so they never reach it.
+ */
+export const firstDerivedProducerId = 2n ** 62n;

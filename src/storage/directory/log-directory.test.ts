@@ -417,7 +417,7 @@ describe('the topic configuration of a log', () => {
     const { log } = await createLog(world, { messageTimestampType: 'LogAppendTime' });
 
     const info = log.append(
-      batchOf(['a', 'b'], { compression: 'gzip', producerId: 4n, producerEpoch: 1, baseSequence: 9 }),
+      batchOf(['a', 'b'], { compression: 'gzip', producerId: 4n, producerEpoch: 1, baseSequence: 0 }),
       producerAppend,
     );
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import {
   awaitLater,
+  BoundedMap,
   background,
   type Disk,
   DiskError,
@@ -96,6 +97,8 @@ export class LogDirectory {
   readonly path: string;
   /** How long the fsyncs of the journal and of the logs took. */
   readonly syncTimes = new DurationHistogram();
+  /** Names of the last topics whose deletion this process has seen, also those without a replica here. */
+  readonly deletedTopics = new BoundedMap<string, true>(10_000);
   readonly monitor: DiskMonitor;
   readonly retentionClock: RetentionClock;
   readonly segmentCheck: SegmentCheck;
@@ -232,6 +235,7 @@ export class LogDirectory {
       decompression: options.decompression,
       savesRecentBatches: options.savesRecentBatches ?? false,
       hasBucket: options.hasBucket ?? false,
+      deletedTopics: this.deletedTopics,
       syncDataDirectory: () => this.#directorySync.run(),
     };
     this.#cleaner = new LogCleaner(this.#host, () => [...this.#usedLogs]);

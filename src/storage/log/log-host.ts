@@ -43,4 +43,6 @@ export interface LogHost extends SegmentsHost {
   readonly savesRecentBatches: boolean;
   /** See LogDirectoryOptions.hasBucket. */
   readonly hasBucket: boolean;
+  /** See LogDirectory.deletedTopics. */
+  readonly deletedTopics: { has(name: string): boolean };
 }

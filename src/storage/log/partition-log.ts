@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { background } from '#platform';
-import { buildEmptyBatch, KafkaError, maxOffset, minOffset, RecordBatch } from '#protocol';
+import { buildEmptyBatch, firstDerivedProducerId, KafkaError, maxOffset, minOffset, RecordBatch } from '#protocol';
 import { type FlushListener, LogFlusher } from '../durability/flusher.ts';
 import { epochCheckpointFile } from '../format/checkpoint-files.ts';
 import { EpochCache } from '../format/epoch-cache.ts';
@@ -208,6 +208,7 @@ export class PartitionLog implements ReplicaLog {
       producers.checkDuplicate(received[0]!, duplicate);
       return this.#duplicateInfo(duplicate);
     }
+    if (firstOffset === 0n && origin === 'client') this.#checkFirstBatch(received[0]!);
     for (const batch of received) if (batch.producerId >= 0n) producers.check(batch, origin, transactionVersion);
     if (hasAssignedOffsets) assertContiguousOffsets(received, firstOffset);
     if (origin === 'client' || origin === 'restore') this.#admit(records.length);
@@ -614,6 +615,16 @@ export class PartitionLog implements ReplicaLog {
 
   #appendInfo(firstOffset: bigint, logAppendTimeMs: number): AppendInfo {
     return { firstOffset, lastOffset: this.logEndOffset - 1n, logAppendTimeMs, logStartOffset: this.logStartOffset, duplicate: false };
+  }
+
+  /**
+   * Rejects a batch that has overtaken the producer's first one, which could never be appended after it (KAFKA-15591, I1). Unlike Kafka 4.5,
+   * exempts a recreated topic: producers continue their sequence there, and librdkafka and kafkajs never recover from the error.
+   */
+  #checkFirstBatch({ producerId, baseSequence }: RecordBatch): void {
+    if (baseSequence <= 0 || producerId < 0n || producerId >= firstDerivedProducerId || this.#host.deletedTopics.has(this.topic)) return;
+    const message = `Producer ${producerId} sent sequence ${baseSequence}, expected 0, because ${this.name} has never had a record`;
+    throw new KafkaError('OUT_OF_ORDER_SEQUENCE_NUMBER', message);
   }
 
   #duplicateInfo({ lastOffset, offsetDelta, timestamp }: ProducerBatch): AppendInfo {

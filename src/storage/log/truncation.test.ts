@@ -282,7 +282,7 @@ describe('producer states after a truncation (KAFKA-12153)', () => {
 
     await log.truncateTo(11n);
 
-    expect(log.producers.all[0]?.batches.map(({ lastSequence }) => lastSequence)).toEqual([6, 7, 8, 9, 10]);
+    expect(log.producers.all[0]?.batches.map(({ lastSequence }) => lastSequence)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
     expect(send(log, 7)).toMatchObject({ duplicate: true, firstOffset: 7n });
     expect(send(log, 11)).toMatchObject({ duplicate: false, firstOffset: 11n });
   });

@@ -10,12 +10,13 @@ interface Sent {
   records?: number;
   producerId?: bigint;
   isTransactional?: boolean;
+  leaderEpoch?: number;
 }
 
-function send(log: PartitionLog, { sequence, epoch = 0, records = 1, producerId = 7n, isTransactional = false }: Sent) {
+function send(log: PartitionLog, { sequence, epoch = 0, records = 1, producerId = 7n, isTransactional = false, leaderEpoch = 0 }: Sent) {
   const texts = Array.from({ length: records }, (_, index) => `${sequence + index}`);
   const batch = batchOf(texts, { producerId, producerEpoch: epoch, baseSequence: sequence, isTransactional });
-  return log.append(batch, { leaderEpoch: 0, origin: 'client' });
+  return log.append(batch, { leaderEpoch, origin: 'client' });
 }
 
 function endTransaction(
@@ -35,11 +36,11 @@ async function reopenLog(world: World, how: 'clean' | 'crash', close: () => Prom
 }
 
 describe('producer states of idempotent producers', () => {
-  test('a retry of one of the last five batches returns the original offsets, and a retry of an older batch is rejected (I3)', async () => {
+  test('a retry of one of the last ten batches returns the original offsets, and a retry of an older batch is rejected (I3)', async () => {
     const { log } = await createLog(startWorld());
-    for (let sequence = 0; sequence < 12; sequence += 2) send(log, { sequence, records: 2 });
+    for (let sequence = 0; sequence < 22; sequence += 2) send(log, { sequence, records: 2 });
 
-    for (let sequence = 2; sequence < 12; sequence += 2) {
+    for (let sequence = 2; sequence < 22; sequence += 2) {
       expect(send(log, { sequence, records: 2 })).toMatchObject({
         firstOffset: BigInt(sequence),
         lastOffset: BigInt(sequence + 1),
@@ -48,7 +49,40 @@ describe('producer states of idempotent producers', () => {
     }
 
     expect(() => send(log, { sequence: 0, records: 2 })).toThrow(expect.objectContaining({ errorName: 'OUT_OF_ORDER_SEQUENCE_NUMBER' }));
-    expect(log.logEndOffset).toBe(12n);
+    expect(log.logEndOffset).toBe(22n);
+  });
+
+  test.each([
+    'no',
+    'clean',
+    'crash',
+  ] as const)('the last five batches of the previous leader stay duplicates, after %s restart (I3)', async (restart) => {
+    const world = startWorld();
+    const { directory, log: written } = await createLog(world, { segmentBytes: 1000 });
+    for (let sequence = 0; sequence < 60; sequence++) send(written, { sequence, leaderEpoch: Math.floor(sequence / 20) });
+    await written.flush();
+
+    const log = restart === 'no' ? written : await reopenLog(world, restart, () => directory.close());
+
+    for (const sequence of [35, 36, 37, 38, 39, 55, 56, 57, 58, 59])
+      expect(send(log, { sequence, leaderEpoch: 2 })).toMatchObject({ firstOffset: BigInt(sequence), duplicate: true });
+    for (const sent of [{ sequence: 19 }, { sequence: 34 }, { sequence: 40 }, { sequence: 35, records: 2 }])
+      expect(() => send(log, { ...sent, leaderEpoch: 2 })).toThrow('expected 60');
+  });
+
+  test('a batch of the previous leader is no duplicate when its sequence number comes again (I1)', () => {
+    const producers = new ProducerStates();
+    const batchAt = (offset: number, leaderEpoch: number) => {
+      const batch = new RecordBatch(batchOf(['a'], { producerId: 7n, producerEpoch: 0, baseSequence: offset % 2 ** 31 }));
+      batch.assignOffsets(BigInt(offset), leaderEpoch);
+      return batch;
+    };
+    producers.apply(batchAt(0, 0), 0);
+    for (let before = 20; before > 0; before--) producers.apply(batchAt(2 ** 31 - before, 1), 0);
+
+    expect(producers.duplicateOf(batchAt(2 ** 31, 1))).toBeUndefined();
+    producers.apply(batchAt(2 ** 31, 1), 0);
+    expect(producers.duplicateOf(batchAt(2 ** 31, 1))?.lastOffset).toBe(2n ** 31n);
   });
 
   test.each(['clean', 'crash'] as const)('retried batches are detected as duplicates after a %s shutdown (I2, I3)', async (how) => {
@@ -84,10 +118,11 @@ describe('producer states of idempotent producers', () => {
 
   test('sequence numbers wrap around to 0 after the maximum int32, even within a batch (I1)', async () => {
     const { log } = await createLog(startWorld());
+    send(log, { sequence: 0, producerId: 8n });
     send(log, { sequence: 0x7ffffffe, records: 4 });
 
-    expect(send(log, { sequence: 2 })).toMatchObject({ firstOffset: 4n });
-    expect(send(log, { sequence: 0x7ffffffe, records: 4 })).toMatchObject({ firstOffset: 0n, duplicate: true });
+    expect(send(log, { sequence: 2 })).toMatchObject({ firstOffset: 5n });
+    expect(send(log, { sequence: 0x7ffffffe, records: 4 })).toMatchObject({ firstOffset: 1n, duplicate: true });
   });
 
   test('a producer that has been idle for producer.id.expiration.ms may continue with any sequence number (I6)', async () => {
@@ -256,7 +291,5 @@ test('a snapshot before the recent batches restores them when the log after it i
   for (const batch of log) if (batch.baseOffset >= offset) restored.apply(batch, 0);
 
   expect(offset).toBe(2n);
-  expect([...restored.all].map(({ producerId, batches }) => [producerId, batches])).toEqual(
-    expect.arrayContaining([...states.all].map(({ producerId, batches }) => [producerId, batches])),
-  );
+  expect(log.map((batch) => restored.duplicateOf(batch)?.lastOffset)).toEqual([0n, 1n, 2n, 3n, 4n, 5n, 6n]);
 });

@@ -3,8 +3,10 @@ import type { ProducerSnapshotEntry } from '../format/producer-snapshot.ts';
 import type { AbortedTransaction } from '../format/transaction-index.ts';
 import { type DamagedRange, findAffectedTransactions } from '../segment/damaged-ranges.ts';
 
-/** Number of recent batches per producer that are remembered to detect duplicates, as in Kafka. */
-const maxRecentBatches = 5;
+/** An idempotent producer has at most this many batches in flight to one leader. Apache Kafka remembers only as many. */
+const maxInFlightBatches = 5;
+/** A remembered batch stops counting at this distance from the producer's last one, long before its sequence numbers come again. */
+const maxRetryDistance = 2n ** 30n;
 const maximumSequence = 0x7fffffff;
 const noSequence = -1;
 const noProducerEpoch = -1;
@@ -17,6 +19,8 @@ export interface ProducerBatch {
   lastOffset: bigint;
   offsetDelta: number;
   timestamp: bigint;
+  /** Undefined for the batch in a producer snapshot. */
+  leaderEpoch?: number | undefined;
 }
 
 /** The state of one idempotent or transactional producer in one partition. */
@@ -34,7 +38,7 @@ export interface ProducerState {
   lastSeenMs: number;
   /** The first offset of the open transaction; -1n when none is open. */
   currentTxnFirstOffset: bigint;
-  /** The last batches of the current producer epoch, oldest first. */
+  /** The batches of the current producer epoch that the producer may retry, oldest first; see {@link remember}. */
   batches: ProducerBatch[];
 }
 
@@ -85,7 +89,8 @@ export class ProducerStates {
     const state = this.#producers.get(batch.producerId);
     if (!state || state.producerEpoch !== batch.producerEpoch) return undefined;
     const { baseSequence, lastSequence } = batch;
-    return state.batches.find((known) => known.lastSequence === lastSequence && firstSequence(known) === baseSequence);
+    const original = state.batches.findLast((known) => known.lastSequence === lastSequence && firstSequence(known) === baseSequence);
+    return original && state.batches.at(-1)!.lastOffset - original.lastOffset < maxRetryDistance ? original : undefined;
   }
 
   /**
@@ -152,13 +157,8 @@ export class ProducerStates {
       state.producerEpoch = batch.producerEpoch;
       state.batches = [];
     }
-    const { lastOffset, lastSequence } = batch;
     state.lastTimestamp = batch.maxTimestamp;
-    const appended = { lastSequence, lastOffset, offsetDelta: batch.lastOffsetDelta, timestamp: batch.maxTimestamp };
-    // Many producers send a single batch. A list that grows by push() would reserve memory for 17 of them.
-    if (state.batches.length === 0) state.batches = [appended];
-    else state.batches.push(appended);
-    if (state.batches.length > maxRecentBatches) state.batches.shift();
+    remember(state, toProducerBatch(batch));
     if (batch.isTransactional && state.currentTxnFirstOffset < 0n) {
       state.currentTxnFirstOffset = batch.baseOffset;
       this.#ongoing.set(batch.baseOffset, state.producerId);
@@ -216,7 +216,7 @@ export class ProducerStates {
   snapshotBeforeRecentBatches(): { readonly offset: bigint; readonly entries: ProducerSnapshotEntry[] } {
     let offset = this.endOffset;
     for (const { batches } of this.#producers.values()) {
-      const first = batches.length > 1 ? firstOffset(batches[0]!) : offset;
+      const first = batches.length > 1 ? firstOffset(batches.at(-maxInFlightBatches) ?? batches[0]!) : offset;
       if (first < offset) offset = first;
     }
     const entries: ProducerSnapshotEntry[] = [];
@@ -275,8 +275,10 @@ export class ProducerStates {
       const state = this.#producers.get(producerId);
       const first = state?.batches[0];
       if (!state || !first) continue;
+      first.leaderEpoch ??= batches.findLast((batch) => batch.lastOffset === first.lastOffset)?.leaderEpoch;
       const earlierBatches = batches.filter((batch) => batch.producerEpoch === state.producerEpoch && batch.lastOffset < first.lastOffset);
-      state.batches = [...earlierBatches.map(({ producerEpoch: _, ...batch }) => batch), ...state.batches].slice(-maxRecentBatches);
+      const all = [...earlierBatches.map(({ producerEpoch: _, ...batch }) => batch), ...state.batches.splice(0)];
+      for (const batch of all) remember(state, batch);
     }
   }
 
@@ -316,6 +318,31 @@ export class ProducerStates {
     for (const offset of this.#ongoing.keys()) if (offset < lastStableOffset) lastStableOffset = offset;
     return { producerId: state.producerId, firstOffset, lastOffset: batch.lastOffset, lastStableOffset };
   }
+}
+
+export function toProducerBatch(batch: RecordBatch): ProducerBatch {
+  const { lastSequence, lastOffset, lastOffsetDelta, maxTimestamp, partitionLeaderEpoch } = batch;
+  return { lastSequence, lastOffset, offsetDelta: lastOffsetDelta, timestamp: maxTimestamp, leaderEpoch: partitionLeaderEpoch };
+}
+
+/**
+ * Remembers a batch, and keeps up to ten (I3). The last five of an earlier leader are evicted last, because Java's producer waits for their
+ * responses while it sends any number of batches to the new leader.
+ */
+function remember(state: ProducerState, batch: ProducerBatch): void {
+  const { batches } = state;
+  // Many producers send a single batch. A list that grows by push() would reserve memory for 17 of them.
+  if (batches.length === 0) state.batches = [batch];
+  else if (batches.push(batch) > 2 * maxInFlightBatches) {
+    const answered = batches.findIndex(isAnswered);
+    if (answered > 0) batches.splice(answered, 1);
+    else batches.shift();
+  }
+}
+
+/** Whether the same leader has appended five more batches, so that this one is no longer in flight. */
+function isAnswered({ leaderEpoch }: ProducerBatch, index: number, batches: readonly ProducerBatch[]): boolean {
+  return leaderEpoch !== undefined && leaderEpoch === batches[index + maxInFlightBatches]?.leaderEpoch;
 }
 
 function validateDataBatch(batch: RecordBatch, state: ProducerState, checksSequence: boolean): void {

@@ -1,6 +1,6 @@
 import { scanBatches } from '../format/batch-scan.ts';
 import type { Segment } from '../segment/segment.ts';
-import type { ProducerBatch, ProducerStates } from './producer-state.ts';
+import { type ProducerBatch, type ProducerStates, toProducerBatch } from './producer-state.ts';
 
 /** Number of bytes at the end of the log that are searched for recent batches of each producer. */
 const searchedTailBytes = 1024 * 1024;
@@ -20,9 +20,8 @@ export function restoreRecentBatches(producers: ProducerStates, segments: readon
     const scan = { from, to: segment.size, expectedOffset: segment.baseOffset, checkCrc: true, gaps: true };
     scanBatches(segment.open(), scan, (batch) => {
       if (batch.producerId < 0n || batch.isControl) return undefined;
-      const { producerEpoch, lastSequence, lastOffset, lastOffsetDelta: offsetDelta, maxTimestamp: timestamp } = batch;
       const recent = earlier.get(batch.producerId) ?? [];
-      recent.push({ producerEpoch, lastSequence, lastOffset, offsetDelta, timestamp });
+      recent.push({ ...toProducerBatch(batch), producerEpoch: batch.producerEpoch });
       earlier.set(batch.producerId, recent);
       return undefined;
     });

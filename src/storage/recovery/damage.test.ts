@@ -149,7 +149,7 @@ describe('recovery reports damage, and removes only an incomplete last write aft
 
     expect(await contentOf(restarted)).toEqual(content);
     expect(restarted.epochs.entries).toEqual([0, 1, 2].map((epoch) => ({ epoch, startOffset: BigInt(epoch * 8) })));
-    expect(restarted.producers.all[0]?.batches.map((batch) => batch.lastSequence)).toEqual([15, 16, 17, 18, 19]);
+    expect(restarted.producers.all[0]?.batches.map((batch) => batch.lastSequence)).toEqual([7, 11, 12, 13, 14, 15, 16, 17, 18, 19]);
     expect((await restarted.reader.offsetOfMaxTimestamp())?.offset).toBe(0n);
   });
 });

@@ -79,6 +79,7 @@ describe('a data directory that Apache Kafka wrote', () => {
     expect(log.producers.all[0]!.batches.at(-1)).toEqual({
       lastSequence: 299,
       lastOffset: 299n,
+      leaderEpoch: 0,
       offsetDelta: 4,
       timestamp: 1795366404634n,
     });
