@@ -145,8 +145,10 @@ export class TransactionalAppends {
     { adds }: TransactionVerification,
     existing: ProducerVerification | undefined,
   ): void {
+    // The log checks a known producer. Its lowest rejected sequence may be that of a late batch, which nobody retries.
+    if (this.#log.producers.get(producerId) !== undefined) return;
     // With transaction.version 2, each transaction has its own producer epoch, so its first batch in a partition has sequence 0.
-    const expectedSequence = adds && !this.#log.producers.get(producerId) ? 0 : existing?.lowestSequence;
+    const expectedSequence = adds ? 0 : existing?.lowestSequence;
     if (expectedSequence !== undefined && baseSequence > expectedSequence) {
       throw new KafkaError(
         'OUT_OF_ORDER_SEQUENCE_NUMBER',

@@ -120,6 +120,14 @@ describe('Transactional produce', () => {
     expect(await send({ sequence: 1 })).toMatchObject({ errorCode: 'NONE', baseOffset: 2n });
   });
 
+  test('a late batch that is too old to be a duplicate does not disturb the next transaction (T5)', async () => {
+    for (let sequence = 0; sequence < 12; sequence++) await send({ sequence });
+    await mark();
+
+    expect(await send({ sequence: 0 })).toMatchObject({ errorCode: 'OUT_OF_ORDER_SEQUENCE_NUMBER' });
+    expect(await send({ sequence: 12 })).toMatchObject({ errorCode: 'NONE' });
+  });
+
   test('pipelined batches of a transaction keep their order while the first batch waits for verification (I1)', async () => {
     const all = [0, 1, 2, 3, 4].map((sequence) => dispatchProduce({ sequence, texts: [`${sequence}`] }));
     await broker.pass(10);
