@@ -75,7 +75,7 @@ export const startTimeMs = Date.UTC(2026, 0, 1);
 
 /** A client connection that tests can close. */
 export class FakeClient implements ClientConnection {
-  readonly id = 1;
+  id = 1;
   readonly remote: Address = { host: '10.0.0.7', port: 51000 };
   readonly local: Address = { host: '127.0.0.1', port: 9092 };
   listener = plaintextListener;

@@ -10,7 +10,7 @@ import { findCoordinator } from '#protocol/apis/find-coordinator.ts';
 import { initProducerId } from '#protocol/apis/init-producer-id.ts';
 import { listTransactions } from '#protocol/apis/list-transactions.ts';
 import { offsetsTopic, transactionsTopic } from '../coordination/internal-topics.ts';
-import { ordersId, TestBroker } from '../testing.ts';
+import { FakeClient, ordersId, TestBroker } from '../testing.ts';
 
 const transactionsTopicId = 'dHJhbnNhY3Rpb25zLXN0YQ';
 const offsetsTopicId = 'b2Zmc2V0cy1vZmZzZXRzLQ';
@@ -74,6 +74,47 @@ async function listTransactionIds(request: Parameters<typeof broker.send<typeof 
   const { transactionStates, unknownStateFilters } = await broker.send(listTransactions, version, request);
   return { ids: transactionStates.map((one) => one.transactionalId).sort(), unknown: unknownStateFilters };
 }
+
+describe('an EndTxn of transaction version 1 on an older connection (KAFKA-17754, T5)', () => {
+  const older = Object.assign(new FakeClient(), { id: 2 });
+  const newer = Object.assign(new FakeClient(), { id: 3 });
+
+  async function endOn(connection: FakeClient, producer: Producer, committed: boolean) {
+    const { errorCode } = await broker.send(endTxn, 3, { transactionalId, ...producer, committed }, connection);
+    await broker.pass(10);
+    return errorCode;
+  }
+
+  async function commitOn(connection: FakeClient, producer: Producer) {
+    expect(await add(producer, [0])).toEqual(['NONE']);
+    return endOn(connection, producer, true);
+  }
+
+  test('does not end the next transaction', async () => {
+    const producer = await startProducer();
+    await commitOn(newer, producer);
+
+    expect(await commitOn(older, producer)).toBe('COORDINATOR_LOAD_IN_PROGRESS');
+
+    expect(await endOn(newer, producer, false)).toBe('NONE');
+    expect(await describeTransaction()).toMatchObject({ transactionState: 'CompleteAbort' });
+  });
+
+  test('succeeds from its retry on, if the client uses both connections', async () => {
+    const producer = await startProducer();
+    await commitOn(newer, producer);
+    await commitOn(older, producer);
+
+    expect(await endOn(older, producer, true)).toBe('NONE');
+    expect([await commitOn(newer, producer), await commitOn(older, producer)]).toEqual(['NONE', 'NONE']);
+  });
+
+  test('succeeds at once if a new producer sends it', async () => {
+    await commitOn(newer, await startProducer());
+
+    expect(await commitOn(older, await startProducer())).toBe('NONE');
+  });
+});
 
 test.each([0, 1, 2, 3, 4])('EndTxn v%i ends a transaction, and the producer can begin the next transaction', async (version) => {
   const producer = await startProducer();

@@ -53,7 +53,8 @@ export const handleEndTxn = handler(
   ): Promise<ResponseInput<typeof endTxn>> => {
     authorizeWrite(transactionalId, context);
     const clientVersion = context.apiVersion >= firstVersionWithEpochBump ? 2 : 0;
-    const ended = transactions.endTxn({ transactionalId, producerId, producerEpoch, committed, clientVersion });
+    const { connection } = context.caller;
+    const ended = transactions.endTxn({ transactionalId, producerId, producerEpoch, committed, clientVersion, connection });
     const { errorCode, producer = noProducerId } = await convertFencedError(2, context, ended);
     return { throttleTimeMs: 0, errorCode, ...producer };
   },

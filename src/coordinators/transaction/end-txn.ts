@@ -25,6 +25,8 @@ export interface EndTxnOptions extends ProducerIdAndEpoch {
   readonly transactionalId: string;
   readonly committed: boolean;
   readonly clientVersion: number;
+  /** The connection on which the request arrived. Newer connections have higher ids. */
+  readonly connection?: { readonly id: number } | undefined;
   /** A newly allocated producer id, if this request is repeated after {@link needsProducerId}. Undefined on the first attempt. */
   readonly newProducerId: bigint | undefined;
 }

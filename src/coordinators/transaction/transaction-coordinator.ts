@@ -14,6 +14,7 @@ import { abortByCoordinator, completeTransaction, type EndTxnOptions, endTxn } f
 import { type InitProducerIdOptions, initProducerId } from './init-producer-id.ts';
 import {
   bytesOfTransaction,
+  epochPerTransactionVersion,
   isCompleting,
   isSameProducer,
   type ProducerIdAndEpoch,
@@ -45,6 +46,10 @@ export class TransactionCoordinator implements CoordinatorCore<TransactionRecord
   readonly #transactions = new IdMap<string, Transaction>();
   /** Transactional ids that have an open transaction. */
   readonly #ongoing = new IdSet<string>();
+  /** Id of the newest connection that has sent an EndTxn of transaction version 1, by transactional id. */
+  readonly #newestConnections = new IdMap<string, number>();
+  /** Connections that were asked to repeat an EndTxn. A client that still uses one has several, and is not asked again. */
+  readonly #askedConnections = new WeakSet<object>();
   #nextTimeoutCheck: number | undefined;
   #nextExpiryCheck: number | undefined;
 
@@ -87,10 +92,22 @@ export class TransactionCoordinator implements CoordinatorCore<TransactionRecord
 
   /**
    * Commits or aborts a transaction.
-   * @throws KafkaError see {@link endTxn}
+   *
+   * With transaction version 1, a delayed EndTxn looks like one for the next transaction (KAFKA-17754, T5). But its client has given up on
+   * the connection, and has repeated the request on a newer one. So an older connection must repeat its request, which only a waiting
+   * client does.
+   * @throws KafkaError see {@link endTxn}; COORDINATOR_LOAD_IN_PROGRESS, at most once per connection
    */
   endTxn(request: EndTxnOptions, { now }: DecisionContext): TransactionDecision<ProducerResponse> {
-    return endTxn(this.#transactions.get(request.transactionalId), request, now.wall);
+    const { transactionalId, connection, clientVersion } = request;
+    const decision = endTxn(this.#transactions.get(transactionalId), request, now.wall);
+    if (connection === undefined || clientVersion >= epochPerTransactionVersion) return decision;
+    if (connection.id >= (this.#newestConnections.get(transactionalId) ?? 0)) this.#newestConnections.set(transactionalId, connection.id);
+    else if (!this.#askedConnections.has(connection)) {
+      this.#askedConnections.add(connection);
+      throw new KafkaError('COORDINATOR_LOAD_IN_PROGRESS', `transactional id ${transactionalId} has moved to a newer connection; retry`);
+    }
+    return decision;
   }
 
   /** Completes a transaction after its markers were written to all partitions. Does nothing if the transaction is already complete. */
@@ -132,6 +149,8 @@ export class TransactionCoordinator implements CoordinatorCore<TransactionRecord
     this.stateSize.add(bytesOfTransaction(transaction) - bytesOfTransaction(this.#transactions.get(transactionalId)));
     if (transaction?.status === 'Ongoing') this.#ongoing.add(transactionalId);
     else this.#ongoing.delete(transactionalId);
+    // A new producer may have opened its connection before the previous one did, and kafkajs does not retry EndTxn.
+    if (transaction === null || transaction.status === 'Empty') this.#newestConnections.delete(transactionalId);
     if (transaction === null) this.#transactions.delete(transactionalId);
     else this.#transactions.set(transactionalId, transaction);
   }
