@@ -147,6 +147,7 @@ function compareProducers(
 ): string | undefined {
   const expected = new ProducerStates();
   const lastOffsets = new Map<bigint, bigint>();
+  const written = new Map<string, string[]>();
   const aborted: string[] = [];
   const [firstSegment] = segmentOffsetsOf(log);
   for (const stored of history.batches) {
@@ -155,6 +156,9 @@ function compareProducers(
     const transaction = expected.apply(batch!, 0);
     if (transaction && transaction.lastOffset >= firstSegment!) aborted.push(`${transaction.firstOffset}-${transaction.lastOffset}`);
     lastOffsets.set(batch!.producerId, batch!.lastOffset);
+    const key = `${batch!.producerId}/${batch!.producerEpoch}`;
+    if (!written.has(key)) written.set(key, []);
+    written.get(key)!.push(`${batch!.lastSequence} at ${batch!.lastOffset}`);
   }
   const producers = new Map(log.producers.all.map((state) => [state.producerId, state]));
   for (const state of expected.all) {
@@ -168,8 +172,13 @@ function compareProducers(
     const batchesOf = (one: typeof state) => one.batches.map(({ lastSequence, lastOffset }) => `${lastSequence} at ${lastOffset}`);
     const batches = batchesOf(known);
     const expectedBatches = batchesOf(state);
-    const inLog = state.batches.filter((one) => one.lastOffset - BigInt(one.offsetDelta) >= firstSegment!).length;
-    if (batches.length < inLog || expectedBatches.slice(expectedBatches.length - batches.length).join() !== batches.join()) {
+    const inLog = expectedBatches.filter(
+      (_, at) => state.batches[at]!.lastOffset - BigInt(state.batches[at]!.offsetDelta) >= firstSegment!,
+    );
+    // Other batches of the producer may take the places of those in deleted segments.
+    const real = written.get(`${state.producerId}/${state.producerEpoch}`)?.filter((one) => batches.includes(one)) ?? [];
+    const hasLast = batches.length === 0 || batches.at(-1) === expectedBatches.at(-1);
+    if (!hasLast || !inLog.every((one) => batches.includes(one)) || real.join() !== batches.join()) {
       return `producer ${state.producerId} has the batches ${batches}, but the log gives ${expectedBatches}`;
     }
   }
