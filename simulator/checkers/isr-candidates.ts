@@ -23,8 +23,8 @@ export function checkIsrCandidate(
     if (brokerEpoch !== -1n && brokerEpoch !== registered) continue;
     const end = copy.log.flushedOffset;
     // A successor replaces the leader, like an eligible replica after an election. It needs only the committed records.
-    const isHandover = !proposal!.isr.some((member) => isr.includes(member.brokerId));
-    if (end < startOffset && !isHandover)
+    const stepsDown = !proposal!.isr.some((member) => isr.includes(member.brokerId));
+    if (end < startOffset && !stepsDown)
       throw new Violation(
         'P6',
         `${where}: broker ${brokerId} would join the ISR with log end ${end}, but the leader epoch starts at ${startOffset}`,

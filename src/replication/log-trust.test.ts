@@ -50,7 +50,7 @@ test.each([
   ['follows, reaches, leads', 4, electedAt],
   ['follows, reaches, leads', 5, undefined],
   ['follows, reaches, leads, resigns, leads', 5, undefined],
-])('a log that %s hands over to records of epoch %i beyond %o', (story, epoch, position) => {
+])('a log that %s steps down for records of epoch %i beyond %o', (story, epoch, position) => {
   expect(after(story).positionToBeat(epoch)).toEqual(position);
 });
 

@@ -13,7 +13,7 @@ type State =
   | { readonly name: 'uncompared' }
   /** The log may lack committed records. */
   | { readonly name: 'unverified'; readonly followsSinceEpoch: number }
-  /** The log was elected while unverified. Until it commits a new record, it hands over to a follower with a more recent log. */
+  /** The log was elected while unverified. Until it commits a new record, it steps down for a follower with a more recent log. */
   | { readonly name: 'on probation'; readonly followsSinceEpoch: number; readonly electedAt: LogPosition }
   /** The log has matched another one, and has stayed in sync since. */
   | { readonly name: 'verified' };
@@ -123,6 +123,6 @@ export function resolveDivergence(divergence: Divergence): Resolution {
   if (isCommitted && isInGap) return { action: 'copy again', setsAside: !divergence.isCompacted };
   if (isCommitted && !divergence.isLossAccepted) return { action: 'refuse' };
   if (uncommittedFrom !== undefined && offset >= uncommittedFrom) return { action: 'truncate', setsAside: false };
-  // The leader may have lost these records. Tell it once, so that it can hand over. Below the high watermark, each fetch tells it.
+  // The leader may have lost these records. Tell it once, so that it can step down. Below the high watermark, each fetch tells it.
   return divergence.mayTakeOver && !isInGap && !isCommitted ? { action: 'ask again' } : { action: 'truncate', setsAside: true };
 }

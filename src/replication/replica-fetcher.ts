@@ -344,7 +344,7 @@ async function applyFetchResponse(
   { replica: partition, follower, fetchOffset }: RequestedPosition,
   response: PartitionResponse,
 ): Promise<void> {
-  // A leader that is about to hand over to this replica responds with OFFSET_NOT_AVAILABLE.
+  // A leader that is about to step down for this replica responds with OFFSET_NOT_AVAILABLE.
   if (follower.contact === 'none' && ['NONE', 'OFFSET_NOT_AVAILABLE'].includes(response.errorCode)) follower.contact = 'reached';
   if (response.isLogStartGuessed) {
     await follower.setAsideBefore(response.logStartOffset);
