@@ -113,6 +113,7 @@ export type { DiskDelay, SimulatedDiskOptions } from './simulated/shared-disk-st
 export { SimulatedWorld, type SimulatedWorldOptions, simulatedPlatform } from './simulated/world.ts';
 export { SingleFlight } from './single-flight.ts';
 export { finishSteps, type MaybeSteps, type Steps, type Task, wait } from './steps.ts';
+export { ThreadPool, threadPool } from './thread-pool.ts';
 export { type ClientAuth, type ClientTls, certificateClock, type PeerCertificate, type ServerTls, type TlsVersion } from './tls.ts';
 export { TokenBucket } from './token-bucket.ts';
 export { InvalidInputError, UnavailableError, UserError } from './user-error.ts';

@@ -8,6 +8,7 @@ import {
   scramKeysOf,
   scramMechanismCodes,
 } from '#metadata';
+import { threadPool } from '#platform';
 import type { AlterUserScramCredentialsRequestInput } from '#protocol/apis/alter-user-scram-credentials.ts';
 
 const deriveKey = promisify(pbkdf2);
@@ -23,7 +24,7 @@ interface ScramPassword {
 /** Derives the salted password of SCRAM (RFC 5802) with PBKDF2, in the thread pool. Like Kafka, does not normalize the password. */
 export async function saltPassword({ password, mechanism, iterations, salt }: ScramPassword): Promise<Buffer> {
   const hash = scramHashes[mechanism];
-  return await deriveKey(Buffer.from(password), salt, iterations, hash.bytes, hash.name);
+  return await threadPool.run('key derivation', () => deriveKey(Buffer.from(password), salt, iterations, hash.bytes, hash.name));
 }
 
 /** Creates the credential with which brokers verify a password. */

@@ -2,6 +2,7 @@ import fs from 'node:fs';
 import { retryWhileBusy } from '../busy-files.ts';
 import { createDiskError } from '../create-disk-error.ts';
 import { DiskError, type PlatformFile } from '../disk.ts';
+import { type PoolWork, threadPool } from '../thread-pool.ts';
 import { block } from './block.ts';
 import { runDiskOperation, toDiskError } from './disk-error.ts';
 import type { OpenFiles, ReopenableFile } from './open-files.ts';
@@ -90,7 +91,7 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
   writeInBackground(buffers: readonly Uint8Array[], position: number, { isWriteThrough = false } = {}): Promise<void> {
     if (this.#isAbandoned()) return Promise.resolve();
     if (isWriteThrough) return this.#writeThrough(buffers, position);
-    return this.#withDescriptor(async (descriptor) => {
+    return this.#withDescriptor('write', async (descriptor) => {
       // Drop a write that was still queued at close(), because the file may have a new owner by now. Only a write-through has promised
       // durability. An error for the others would take the data directory offline when a segment is deleted.
       if (this.#closed && this.#reopenFlags === writeThroughFlags) this.#assertOpen();
@@ -155,7 +156,8 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
   }
 
   read(position: number, length: number): Promise<Buffer> {
-    return this.#withDescriptor(async (descriptor) => {
+    const mayBeCached = !this.#closed && this.#descriptor >= 0 && (!this.isSendable || this.isInPageCache(position, length));
+    return this.#withDescriptor(mayBeCached ? 'cached read' : 'read', async (descriptor) => {
       // Allocate this buffer outside Node's shared buffer pool, because a thread of Node's thread pool writes into it.
       const bytes = Buffer.allocUnsafeSlow(runDiskOperation(this.path, 'read', () => this.#availableBytes(descriptor, position, length)));
       let filled = 0;
@@ -200,7 +202,7 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
 
   sync(): Promise<void> {
     if (this.#isAbandoned()) return Promise.resolve();
-    return this.#withDescriptor(async (descriptor) => {
+    return this.#withDescriptor('write', async (descriptor) => {
       if (this.#closeError) throw this.#closeError;
       this.isUnsynced = false;
       await this.#inThreadPool<void>('sync', (done) => fs.fdatasync(descriptor, done));
@@ -262,9 +264,14 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
    * Runs an operation in Node's thread pool. The descriptor stays open until the operation has completed, because the kernel could otherwise
    * reuse the descriptor number for another file.
    */
-  async #withDescriptor<T>(work: (descriptor: number) => Promise<T>): Promise<T> {
+  async #withDescriptor<T>(kind: PoolWork | 'write', work: (descriptor: number) => Promise<T>): Promise<T> {
     this.#assertOpen();
     this.#pendingOperations++;
+    // Wait for a thread first. Otherwise, waiting reads could take all descriptors from the fsyncs.
+    return await (kind === 'write' ? this.#run(work) : threadPool.run(kind, () => this.#run(work)));
+  }
+
+  async #run<T>(work: (descriptor: number) => Promise<T>): Promise<T> {
     const turn = this.#openFiles.operations.acquire();
     if (turn) await turn;
     this.#runningOperations++;

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { NodeDisk } from './disk.ts';
+import { NodeDiskFile } from './disk-file.ts';
 import { OpenFiles } from './open-files.ts';
 
 const disk = new NodeDisk();
@@ -201,4 +202,36 @@ test('a renamed file is opened again even if a virus scanner has it open for a m
 
   file.close();
   expect([open.mock.calls.length, fs.statSync(`${directory}/new`).size]).toEqual([2, 1]);
+});
+
+test('slow reads leave threads and descriptors to an fsync, and end although their file was closed', async () => {
+  const file = new NodeDisk({ openFiles: new OpenFiles(4) }).open(`${directory}/file`, 'create');
+  file.write([Buffer.from('x')], 0);
+  // Without the page cache, reads never skip the limits.
+  vi.spyOn(NodeDiskFile.prototype, 'isSendable', 'get').mockReturnValue(true);
+  vi.spyOn(NodeDiskFile.prototype, 'isInPageCache').mockReturnValue(false);
+  const held: (() => void)[] = [];
+  const { read } = fs;
+  const slowRead = vi.spyOn(fs, 'read').mockImplementation((...args) => void held.push(() => read(...args)));
+
+  const reads = Array.from({ length: 20 }, () => file.read(0, 1));
+  await file.sync();
+  file.close();
+
+  expect(held).toHaveLength(2);
+  slowRead.mockRestore();
+  for (const resume of held) resume();
+  expect(Buffer.concat(await Promise.all(reads)).toString()).toBe('x'.repeat(20));
+});
+
+test.skipIf(process.platform === 'win32')('a directory is deleted one file at a time, without following links', async () => {
+  for (const name of ['old', 'kept']) disk.makeDirectory(`${directory}/${name}`);
+  for (const name of ['old/a', 'old/b', 'kept/c']) fs.writeFileSync(`${directory}/${name}`, '');
+  fs.symlinkSync(`${directory}/kept`, `${directory}/old/link`);
+  const rm = vi.spyOn(fs.promises, 'rm');
+
+  await disk.removeInBackground(`${directory}/old`);
+
+  expect(rm).toHaveBeenCalledTimes(4);
+  expect(fs.readdirSync(directory, { recursive: true })).toEqual(['kept', 'kept/c']);
 });

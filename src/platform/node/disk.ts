@@ -1,10 +1,12 @@
 import fs from 'node:fs';
 import { dirname } from 'node:path';
+import { ignoreError } from '../background.ts';
 import { PendingChanges, retryInBackground, retryWhileBusy } from '../busy-files.ts';
 import { createDiskError } from '../create-disk-error.ts';
 import type { DiskError, DiskLock, OpenMode, PlatformFile } from '../disk.ts';
 import type { FileSystem } from '../file-system.ts';
 import { RetryingDisk } from '../retrying-disk.ts';
+import { threadPool } from '../thread-pool.ts';
 import { block } from './block.ts';
 import { lockDirectory } from './directory-lock.ts';
 import { errorCode, runDiskOperation, toDiskError } from './disk-error.ts';
@@ -128,7 +130,7 @@ class NodeFileSystem implements FileSystem {
   async removeInBackground(path: string): Promise<void> {
     this.#openFiles.beforeDelete(path);
     try {
-      await this.#openFiles.openWhenPossible(() => fs.promises.rm(path, { recursive: true, force: true }));
+      await this.#openFiles.openWhenPossible(() => threadPool.run('removal', () => removeOneByOne(path)));
     } catch (error) {
       throw toDeletionError(error, path);
     }
@@ -168,6 +170,13 @@ class NodeFileSystem implements FileSystem {
       });
     });
   }
+}
+
+/** Node's recursive `rm` would delete all files of a directory at once, and so occupy all threads. */
+async function removeOneByOne(path: string): Promise<void> {
+  const isDirectory = (await fs.promises.lstat(path).catch(ignoreError))?.isDirectory();
+  for (const name of (isDirectory && (await fs.promises.readdir(path).catch(ignoreError))) || []) await removeOneByOne(`${path}/${name}`);
+  await fs.promises.rm(path, { recursive: true, force: true });
 }
 
 /** On Windows, a deleted file stays in its directory until other programs have closed it. */

@@ -4,6 +4,7 @@ import { type DnsAnswer, type HostLookup, HostLookups } from '../host-lookups.ts
 import { type Logger, silentLogger } from '../log.ts';
 import type { Address, Connection, ConnectOptions, Listener, Network } from '../network.ts';
 import { NetworkError } from '../network-errors.ts';
+import { threadPool } from '../thread-pool.ts';
 import type { ClientTls } from '../tls.ts';
 import { NodeClock } from './clock.ts';
 import { NodeConnection } from './connection.ts';
@@ -37,7 +38,7 @@ export class NodeNetwork implements Network {
   }
 
   async resolve(host: string): Promise<string[]> {
-    const found = await dns.promises.lookup(host, { all: true }).catch(() => []);
+    const found = await threadPool.run('lookup', () => dns.promises.lookup(host, { all: true })).catch(() => []);
     return found.map(({ address }) => address);
   }
 
@@ -128,13 +129,12 @@ function openSocket({ host, port }: Address, lookup: HostLookup | undefined, tls
 
 /** Looks up a host with the options that net.connect() would use. */
 function askResolver(host: string, onAnswer: (answer: DnsAnswer) => void): void {
-  try {
+  const ask = (resolve: (answer: DnsAnswer) => void) =>
     dns.lookup(host, { all: true, hints: process.platform === 'win32' ? 0 : dns.ADDRCONFIG }, (error, found) =>
-      onAnswer(error ? { errorCode: error.code ?? 'ENOTFOUND' } : { addresses: found.map(({ address }) => address) }),
+      resolve(error ? { errorCode: error.code ?? 'ENOTFOUND' } : { addresses: found.map(({ address }) => address) }),
     );
-  } catch {
-    onAnswer({ errorCode: 'ENOTFOUND' }); // the name cannot exist
-  }
+  // `lookup` throws for a name that cannot exist.
+  threadPool.run('lookup', () => new Promise(ask)).then(onAnswer, () => onAnswer({ errorCode: 'ENOTFOUND' }));
 }
 
 /** Passes the answer of a lookup to net.connect(). */

@@ -25,7 +25,7 @@ import type { SaslMechanism } from './sasl-settings.ts';
 
 /** Minimum time between two logins on a connection, as in Kafka. */
 const minRenewalIntervalMs = 1_000;
-/** Maximum number of key derivations at the same time. Node's thread pool has four threads by default. The others stay free for the disk. */
+/** Maximum number of key derivations at the same time. The thread pool allows no more by default, and its queue is not fair. */
 const maxDerivations = 2;
 
 export interface ClientLoginsOptions {

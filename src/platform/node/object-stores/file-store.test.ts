@@ -1,6 +1,6 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import type { Clock } from '../../clock.ts';
 import type { ObjectStore } from '../../object-store.ts';
 import { NodeClock } from '../clock.ts';
@@ -120,7 +120,10 @@ test('a hanging disk gets at most two threads, even after its requests have time
   await store.put('a/1', content);
   const after = clock.after.bind(clock);
   vi.spyOn(clock, 'after').mockImplementation((_, callback) => after(5, callback));
-  const open = vi.spyOn(fs.promises, 'open').mockReturnValue(new Promise(() => {}));
+  const hang = Promise.withResolvers<never>();
+  // The threads belong to the process, so later tests need them back.
+  onTestFinished(() => hang.reject(systemError('EIO')));
+  const open = vi.spyOn(fs.promises, 'open').mockReturnValue(hang.promise);
 
   for (let round = 0; round < 2; round++) {
     const results = await Promise.allSettled(Array.from({ length: 5 }, () => store.get('a/1')));

@@ -6,14 +6,12 @@ import { ignoreError } from '../../background.ts';
 import { backoffs, retry } from '../../backoff.ts';
 import type { Clock } from '../../clock.ts';
 import { type ByteRange, type ObjectStore, ObjectStoreError, type StoredObject } from '../../object-store.ts';
-import { Semaphore } from '../../semaphore.ts';
+import { threadPool } from '../../thread-pool.ts';
 import { cannotSyncDirectories, syncedDirectoryFlags } from '../disk.ts';
 import { errorCode } from '../disk-error.ts';
 import type { ObjectStoreOptions } from './options.ts';
 import { Requests } from './requests.ts';
 
-/** Node has four threads for all files. A hanging NAS must leave some of them to the fsyncs of the logs. */
-const maxThreads = 2;
 /** A request also gets 1 ms per KiB that it transfers. */
 const timeoutMs = 30_000;
 const namesPerPage = 100;
@@ -38,7 +36,6 @@ export class FileObjectStore implements ObjectStore {
   readonly #root: string;
   readonly #clock: Clock;
   readonly #mayCreate: boolean;
-  readonly #threads = new Semaphore(maxThreads);
   readonly #requests = new Requests();
   /** False until the marker was seen. A directory that was downloaded from S3 has none. */
   #needsMarker: boolean;
@@ -126,7 +123,7 @@ export class FileObjectStore implements ObjectStore {
       return work(signal);
     };
     try {
-      return await this.#requests.run(what, (signal) => this.#threads.run(() => withRoot(signal), signal), timeout);
+      return await this.#requests.run(what, (signal) => threadPool.run('bucket', () => withRoot(signal), signal), timeout);
     } catch (error) {
       const code = errorCode(error);
       if (code === undefined) throw error;

@@ -1,0 +1,46 @@
+import { getOrInsert } from './get-or-insert.ts';
+import { performance } from './node/tricks/real-timers.ts';
+import { Semaphore } from './semaphore.ts';
+
+/** Work that can occupy a thread for long. Each kind has its own queue, so a hanging NAS or a replay does not stop the others. */
+export type PoolWork = 'read' | 'cached read' | 'removal' | 'bucket' | 'key derivation' | 'lookup';
+
+/** Cached reads skip the limits if a fast one has started in the last 10 ms. A slow one suspends this for ten times its duration. */
+const cachedReads = { trustMs: 10, slowMs: 50, distrustFactor: 10 };
+
+/**
+ * Keeps threads of libuv's pool free for writes and fsyncs, which use it directly. The pool has one queue, so an fsync behind other work
+ * would look like a slow or hung disk. One kind of work gets half of the threads, and all kinds together get three quarters.
+ */
+export class ThreadPool {
+  readonly #threadsPerKind: number;
+  readonly #kinds = new Map<PoolWork, Semaphore>();
+  readonly #shared: Semaphore;
+  #trustedUntil = 0;
+  #distrustedUntil = 0;
+
+  constructor(threads: number) {
+    this.#threadsPerKind = Math.max(1, Math.floor(threads / 2));
+    this.#shared = new Semaphore(Math.max(1, Math.floor((threads * 3) / 4)));
+  }
+
+  /** Runs `work`, which must use one thread at a time. @throws the reason of `signal` if it aborts before the start */
+  run<Result>(kind: PoolWork, work: () => Promise<Result>, signal?: AbortSignal): Promise<Result> {
+    const start = kind === 'cached read' ? () => this.#measure(work) : work;
+    // A permit returns only in the next turn of the event loop, so the limits would cost a busy broker most of its small reads.
+    if (kind === 'cached read' && performance.now() < this.#trustedUntil) return start();
+    return getOrInsert(this.#kinds, kind, () => new Semaphore(this.#threadsPerKind)).run(() => this.#shared.run(start, signal), signal);
+  }
+
+  async #measure<Result>(read: () => Promise<Result>): Promise<Result> {
+    const startedAt = performance.now();
+    const result = await read();
+    const now = performance.now();
+    if (now - startedAt >= cachedReads.slowMs) this.#distrustedUntil = now + cachedReads.distrustFactor * (now - startedAt);
+    this.#trustedUntil = now < this.#distrustedUntil ? 0 : startedAt + cachedReads.trustMs;
+    return result;
+  }
+}
+
+/** The pool of this process, which its embedded brokers share. Like libuv, takes a size that is no number for 1. */
+export const threadPool = new ThreadPool(Math.min(Number.parseInt(process.env['UV_THREADPOOL_SIZE'] ?? '4', 10) || 1, 1024));
