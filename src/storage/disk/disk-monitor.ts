@@ -149,6 +149,7 @@ export class DiskMonitor {
   allocateForRecords(bytes: number): void {
     const { path, clock } = this.#options;
     if (this.#state === 'hung') throw new KafkaError('KAFKA_STORAGE_ERROR', this.problem);
+    this.#syncs.sampler.appendedBytes += bytes;
     if (this.#space.allocate(bytes, clock.monotonic())) return;
     this.#updateState();
     throw new NoSpaceError(path);

@@ -6,11 +6,15 @@ const maxSamples = 9;
 const maxSampleAgeMs = 6000;
 /** Interval of the timer that shows whether the event loop responds during a sample. */
 const tickMs = 20;
-/** Size of Node's thread pool. Further fsyncs wait in its queue. */
+/** Default size of Node's thread pool. If fsyncs get only one thread, the error stays below the ratio at which a disk counts as slow. */
 const parallelSyncs = 4;
+/** A healthy disk also needs time for many bytes. So a long fsync is no sample while records arrive faster than 20 MB/s. */
+const heavyLoad = { bytesPerMs: 20_000, longSyncMs: 50 };
 
-/** Measures how long the disk takes for an fsync. Waiting for a busy event loop, or behind other fsyncs, does not count. */
+/** Measures how long the disk takes for an fsync. Waiting for a busy event loop, other fsyncs or many bytes does not count. */
 export class SyncSampler {
+  /** Size of the records that were appended since the last sample. */
+  appendedBytes = 0;
   readonly #clock: Clock;
   readonly #samples: { readonly endedAt: number; readonly durationMs: number }[] = [];
   /** Infinity during a sample. */
@@ -48,7 +52,9 @@ export class SyncSampler {
       const endedAt = this.#clock.monotonic();
       const elapsedMs = endedAt - startedAt;
       const hasMissedMostTicks = elapsedMs > 2 * (ticks + 1) * tickMs;
-      if (!hasSucceeded || hasMissedMostTicks) return;
+      const isLoad = elapsedMs >= heavyLoad.longSyncMs && this.appendedBytes >= elapsedMs * heavyLoad.bytesPerMs;
+      this.appendedBytes = 0;
+      if (!hasSucceeded || hasMissedMostTicks || isLoad) return;
       const rounds = Math.max(1, (this.#completedSyncs - completedBefore) / parallelSyncs);
       if (this.#samples.push({ endedAt, durationMs: elapsedMs / rounds }) > maxSamples) this.#samples.shift();
     };
