@@ -55,12 +55,12 @@ export function checkClusterHealth(
     .all()
     .filter(areAllDirectoriesCordoned)
     .map(({ id }) => id);
-  const brokersWithSlowDisk = image.brokers.all().flatMap(({ id, hasSlowDisk }) => (hasSlowDisk ? [id] : []));
+  const slow = image.brokers.all().find(({ hasSlowDisk }) => hasSlowDisk);
   const parts = [
     ...problems,
     ...(brokersOutOfService.length === 0 ? [] : [describeFencedBrokers(brokersOutOfService)]),
     ...(brokersWithFullDisk.length === 0 ? [] : [describeFullDisks(brokersWithFullDisk)]),
-    ...(brokersWithSlowDisk.length === 0 ? [] : [describeSlowDisks(brokersWithSlowDisk)]),
+    ...(slow === undefined ? [] : [`broker ${slow.id} has a slow disk, so other brokers take over where they can`]),
     ...describeAffectedPartitions(leaderless, 'no leader').map((text) => `${text}: "topic recover" shows the ways back`),
     ...describeAffectedPartitions(belowMin, 'fewer replicas in sync than min.insync.replicas'),
     ...(partitionsUnderReplicated === 0 ? [] : [`${countPartitions(partitionsUnderReplicated)} out-of-sync replicas`]),
@@ -95,8 +95,4 @@ function describeFencedBrokers(ids: readonly number[]): string {
 
 function describeFullDisks(ids: readonly number[]): string {
   return `${formatBrokerIds(ids)} ${ids.length === 1 ? 'rejects new records because its disk is' : 'reject new records because their disks are'} full`;
-}
-
-function describeSlowDisks(ids: readonly number[]): string {
-  return `${formatBrokerIds(ids)} ${ids.length === 1 ? 'has a slow disk' : 'have slow disks'}, so other brokers take over where they can`;
 }

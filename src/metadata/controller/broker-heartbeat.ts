@@ -40,7 +40,7 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
   const intent = { joining: joining ? { cordoned } : undefined, stopping: request.wantShutDown, mayVote: request.mayVote };
   state.sessions.renew(broker.id, broker.epoch, request.currentMetadataOffset, intent, now);
   state.sessions.reportLogs(broker.id, request.logPositions);
-  const hasSlowDisk = state.disks.report(state.image, broker, request.typicalSyncMs < 0 ? undefined : request.typicalSyncMs, now);
+  const mark = state.disks.report(state.image, broker, request.typicalSyncMs < 0 ? undefined : request.typicalSyncMs, now);
   const respond: Respond = ({ isFenced, shouldShutDown = false }) => ({
     throttleTimeMs: 0,
     errorCode: 'NONE',
@@ -50,7 +50,7 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
   });
   if (request.wantShutDown) return yield* continueControlledShutdown(state, broker, respond, now);
   if (wantFence) {
-    const records = yield* broker.fenced ? slowDiskRecords(state, broker, hasSlowDisk) : fencingRecords(state, [broker]);
+    const records = yield* broker.fenced ? slowDiskRecords(state, mark.broker, mark.hasSlowDisk) : fencingRecords(state, [broker]);
     return { records, response: respond({ isFenced: true }) };
   }
   if (joining && request.currentMetadataOffset >= state.offsetToUnfence(broker.id)) {
@@ -62,7 +62,7 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
   if (records.length > 0) return { records, response: respond({ isFenced: broker.fenced }) };
   const damage = yield* damageRecords(state, request);
   if (damage.length > 0) return { records: damage, response: respond({ isFenced: broker.fenced }) };
-  const relief = yield* slowDiskRecords(state, broker, hasSlowDisk);
+  const relief = yield* slowDiskRecords(state, mark.broker, mark.hasSlowDisk);
   if (relief.length > 0) return { records: relief, response: respond({ isFenced: broker.fenced }) };
   const elections = yield* uncleanRecoveryRecords(state, request.logPositions);
   const message = 'no replica is known to have all committed records: electing the replica with the most recent log';

@@ -3,11 +3,11 @@ import { goalRecords } from '../configs/goals.ts';
 import { judgeDisk } from './disk-comparison.ts';
 import { createReplicatedCluster, createTopicRequest, type TestCluster } from './testing.ts';
 
-/** Sends heartbeats with the fsync times of brokers 1, 2 and 3. Returns the brokers that are marked afterwards. */
-function report(cluster: TestCluster, seconds: number, times: readonly number[]): number[] {
+/** Sends heartbeats with the fsync times of brokers 1, 2 and 3, of which an undefined one is dead. Returns the brokers that are marked afterwards. */
+function report(cluster: TestCluster, seconds: number, times: readonly (number | undefined)[]): number[] {
   for (let second = 0; second < seconds; second++) {
     cluster.now += 1000;
-    for (const [index, typicalSyncMs] of times.entries()) cluster.heartbeat(index + 1, { typicalSyncMs });
+    for (const [index, typicalSyncMs] of times.entries()) if (typicalSyncMs !== undefined) cluster.heartbeat(index + 1, { typicalSyncMs });
     cluster.handOver();
   }
   return cluster.image.brokers.all().flatMap(({ id, hasSlowDisk }) => (hasSlowDisk ? [id] : []));
@@ -37,7 +37,7 @@ test.each([
   { times: [400, 1, 1], minIsr: 3, replicas: [1, 2, 3], leader: 2, isr: [1, 2, 3] },
   { times: [400, 1, 1], minIsr: 1, replicas: [1, 2], leader: 2, isr: [1, 2] },
   { times: [400, 1, 1], minIsr: 1, replicas: [1], leader: 1, isr: [1] },
-  { times: [400, 400, 1], minIsr: 1, replicas: [1, 2, 3], leader: 3, isr: [2, 3] },
+  { times: [400, 400, 1], minIsr: 1, replicas: [1, 2, 3], leader: 2, isr: [2, 3] },
   { times: [400, 400, 400], minIsr: 2, replicas: [1, 2, 3], leader: 1, isr: [1, 2, 3] },
 ])('fsyncs of $times ms with min.insync.replicas=$minIsr leave leader $leader and ISR $isr', ({ times, minIsr, replicas, ...expected }) => {
   const cluster = createReplicatedCluster({ 'min.insync.replicas': String(minIsr) });
@@ -91,4 +91,51 @@ test.each([
   report(cluster, 15, [400, 1, 1]);
 
   expect(partitionOf(cluster).isr).toEqual(isr);
+});
+
+test.each([
+  { when: 'it is about as slow', times: [400, 1000, 1], marked: [1] },
+  { when: 'the first has no measurement', times: [-1, 400, 1], marked: [1] },
+  { when: 'it is five times as slow', times: [400, 2000, 1], marked: [2] },
+  { when: 'it is five times as slow as the first ever was', times: [1, 2000, 1], marked: [2] },
+  { when: 'the first is dead', times: [undefined, 400, 1], marked: [2] },
+  { when: 'the first has recovered', times: [1, 400, 1], marked: [] },
+])('a second slow disk leaves the mark on $marked when $when', ({ times, marked }) => {
+  const cluster = createReplicatedCluster();
+  report(cluster, 15, [400, 1, 1]);
+
+  for (let second = 0; second < 60; second++) expect(report(cluster, 1, times).length).toBeLessThan(2);
+
+  expect(report(cluster, 1, times)).toEqual(marked);
+});
+
+test('a new controller marks no second disk', () => {
+  const cluster = createReplicatedCluster();
+  report(cluster, 15, [1, 400, 1]);
+
+  cluster.replaceController();
+
+  expect(report(cluster, 60, [400, 400, 1])).toEqual([2]);
+});
+
+test('for an hour after slowness has followed the leaders, only a much slower disk is marked', () => {
+  const cluster = createReplicatedCluster();
+  report(cluster, 15, [400, 1, 1]);
+  report(cluster, 15, [1, 400, 1]);
+
+  expect(report(cluster, 60, [1000, 1, 1])).toEqual([]);
+  expect(report(cluster, 15, [1, 1, 2000])).toEqual([3]);
+  expect(report(cluster, 35, [1, 1, 1])).toEqual([]);
+  expect(report(cluster, 3400, [400, 1, 1])).toEqual([]);
+  expect(report(cluster, 100, [400, 1, 1])).toEqual([1]);
+});
+
+test('a disk that is slow again after its return must be fast for ten minutes', () => {
+  const cluster = createReplicatedCluster();
+  report(cluster, 15, [400, 1, 1]);
+  expect(report(cluster, 35, [1, 1, 1])).toEqual([]);
+  report(cluster, 15, [400, 1, 1]);
+
+  expect(report(cluster, 590, [1, 1, 1])).toEqual([1]);
+  expect(report(cluster, 15, [1, 1, 1])).toEqual([]);
 });

@@ -4,9 +4,11 @@ import type { BrokerImage, MetadataImage } from '../image/image.ts';
 const slowFloorMs = 100;
 const slowRatio = 5;
 /** How long a verdict must last before the controller acts on it. Each change moves leaders, which disturbs clients. */
-const confirmationMs = { slow: 12_000, normal: 30_000 };
+const confirmationMs = { slow: 12_000, normal: 30_000, normalAgain: 600_000 };
 /** An older heartbeat says nothing about the disk. */
 const maxReportAgeMs = 6000;
+/** For how long the controller remembers a move that has not helped. */
+const memoryMs = 3_600_000;
 
 /** `unknown`: measurements are missing, or the disk is between the limits of the other two verdicts. */
 type Verdict = 'slow' | 'normal' | 'unknown';
@@ -29,25 +31,69 @@ interface Report {
   readonly at: number;
   readonly syncMs: number | undefined;
   readonly lastKnownSyncMs: number | undefined;
+  /** The longest fsync time for which the broker was judged slow, in the phase that has led to its mark. 0 if there is none. */
+  readonly worstMs: number;
   readonly verdict: Verdict;
   readonly verdictSince: number;
 }
 
-/** The fsync times in the brokers' heartbeats. Unlike sessions, they survive fencing, because a very slow disk also hangs at times. */
+/** The value that {@link BrokerImage.hasSlowDisk} of a broker should have. */
+interface Mark {
+  readonly broker: BrokerImage;
+  readonly hasSlowDisk: boolean;
+}
+
+/**
+ * Decides from the fsync times in heartbeats which broker, at most one, has a slow disk. Unlike sessions, the times survive fencing,
+ * because a very slow disk also hangs at times.
+ */
 export class DiskComparison {
   readonly #reports = new Map<number, Report>();
+  /** The fsync time that the load of the leaders has caused on one disk after another. */
+  #load = { syncMs: 0, until: 0 };
+  /** When each broker has last lost its mark. A disk that is fast only without load would take its leaders back every minute. */
+  readonly #clearedAt = new Map<number, number>();
 
-  /** Notes the fsync time in a heartbeat. @returns the value that {@link BrokerImage.hasSlowDisk} should have */
-  report(image: MetadataImage, broker: BrokerImage, syncMs: number | undefined, now: number): boolean {
-    const peers = image.brokers.all().flatMap((peer) => (peer.id === broker.id ? [] : [this.#recentReport(peer, now)]));
+  /** Notes the fsync time in a heartbeat. @returns the mark of the sender, or the end of another broker's mark that is in its way */
+  report(image: MetadataImage, broker: BrokerImage, syncMs: number | undefined, now: number): Mark {
+    const peers = image.brokers.all().filter(({ id }) => id !== broker.id);
     // Old measurements can only clear a mark, so that a broker also returns while its peers are idle.
-    const peersMs = peers.map((peer) => (broker.hasSlowDisk ? peer?.lastKnownSyncMs : peer?.syncMs));
+    const peersMs = peers.map((peer) => this.#recentReport(peer, now)?.[broker.hasSlowDisk ? 'lastKnownSyncMs' : 'syncMs']);
     const verdict = judgeDisk(syncMs, peersMs);
     const previous = this.#recentReport(broker, now);
     const verdictSince = previous?.verdict === verdict ? previous.verdictSince : now;
     const lastKnownSyncMs = syncMs ?? previous?.lastKnownSyncMs;
-    this.#reports.set(broker.id, { brokerEpoch: broker.epoch, at: now, syncMs, lastKnownSyncMs, verdict, verdictSince });
-    return verdict === 'unknown' || now - verdictSince < confirmationMs[verdict] ? broker.hasSlowDisk : verdict === 'slow';
+    const worstMs = Math.max(
+      verdict === 'slow' ? syncMs! : 0,
+      (broker.hasSlowDisk || verdict === 'slow') && previous ? previous.worstMs : 0,
+    );
+    this.#reports.set(broker.id, { brokerEpoch: broker.epoch, at: now, syncMs, lastKnownSyncMs, worstMs, verdict, verdictSince });
+    const unchanged = { broker, hasSlowDisk: broker.hasSlowDisk };
+    if (verdict !== (broker.hasSlowDisk ? 'normal' : 'slow')) return unchanged;
+    const clearedAt = this.#clearedAt.get(broker.id) ?? Number.NEGATIVE_INFINITY;
+    const isRelapse = broker.hasSlowDisk && clearedAt < verdictSince && now - clearedAt < memoryMs;
+    if (now - verdictSince < confirmationMs[isRelapse ? 'normalAgain' : verdict]) return unchanged;
+    if (broker.hasSlowDisk) {
+      this.#clearedAt.set(broker.id, now);
+      return { broker, hasSlowDisk: false };
+    }
+    if (now < this.#load.until && syncMs! < slowRatio * this.#load.syncMs) return unchanged;
+    const marked = peers.find(({ hasSlowDisk }) => hasSlowDisk);
+    if (marked === undefined) return { broker, hasSlowDisk: true };
+    return this.#endsMark(marked, syncMs!, now) ? { broker: marked, hasSlowDisk: false } : unchanged;
+  }
+
+  /** Whether a mark ends because a second disk is slow: the marked broker is gone, its disk is by far the better one, or it has recovered. */
+  #endsMark(marked: BrokerImage, secondMs: number, now: number): boolean {
+    const first = this.#recentReport(marked, now);
+    if (first === undefined) return true;
+    const isMuchSlower = first.worstMs > 0 && secondMs >= slowRatio * first.worstMs;
+    if (!isMuchSlower && first.verdict !== 'normal') return false;
+    // The slowness has followed the leaders, so another move would only carry it on.
+    if (!isMuchSlower) this.#load = { syncMs: Math.max(secondMs, first.worstMs), until: now + memoryMs };
+    // The next heartbeat of the first broker must not take the mark back.
+    this.#reports.set(marked.id, { ...first, verdictSince: now });
+    return true;
   }
 
   #recentReport({ id, epoch }: BrokerImage, now: number): Report | undefined {
