@@ -144,3 +144,21 @@ test('two runs of the same seed have the same events', { timeout: 120_000 }, asy
   expectNoFailure(once);
   expect(again.digest).toBe(once.digest);
 });
+
+test('a restored voter names quorum recover if one of its voters has a new disk, and the other is retired (C7)', {
+  timeout: 120_000,
+}, async () => {
+  const changes = [
+    { host: 'broker-2', change: { kind: 'new-disk' }, downMs: 0 },
+    { host: 'broker-3', change: restore, downMs: 0 },
+  ] as const;
+
+  const result = await runSteps(3, [
+    { kind: 'snapshot', hosts },
+    { kind: 'retire', host: 'broker-1', switchesOff: true },
+    { kind: 'work', how: 'kill', hosts: changes },
+  ]);
+
+  expectNoFailure(result);
+  expect(result.counts['times that the operator ran quorum recover']).toBe(1);
+});

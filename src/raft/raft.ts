@@ -3,6 +3,7 @@ import {
   type Clock,
   type Disk,
   DurationHistogram,
+  formatAddress,
   ignoreError,
   isError,
   isSameAddress,
@@ -685,12 +686,12 @@ export class Raft {
     const waitMs = request.type === 'fetch' ? request.maxWaitMs : 0;
     this.#peers.send(peer, request, waitMs + this.#config.requestTimeoutMs).then(
       (response) => {
-        this.#unreachablePeers.delete(`${to.host}:${to.port}`);
+        this.#unreachablePeers.delete(formatAddress(to));
         this.#lostVoters.handleResponse(this.voters, request, response, to);
         this.#dispatch({ type: 'response', requestId, response });
       },
       (error: unknown) => {
-        this.#unreachablePeers.set(`${to.host}:${to.port}`, (error as Error).message);
+        this.#unreachablePeers.set(formatAddress(to), (error as Error).message);
         // The broker had no cluster id when the connection was verified, and has joined another cluster since.
         if (error instanceof KafkaError && error.errorName === 'INCONSISTENT_CLUSTER_ID') this.#options.client.renewConnections(peer);
         const refused = error instanceof NetworkError && error.code === 'ECONNREFUSED';

@@ -21,6 +21,7 @@ import type { DiskReport } from './disk-report.ts';
 import { type BrokerLifecycle, explainRetirement } from './lifecycle.ts';
 import { oncePerImage } from './once-per-image.ts';
 import {
+  adviseOnSilentVoters,
   countPartitionsNotInSync,
   describeMissingVoters,
   explainLostMajority,
@@ -222,7 +223,7 @@ export class BrokerStatus {
 
   #unreachablePeers(): string {
     const silent = [...this.#options.raft.unreachablePeers.keys()];
-    return `${silent.length === 0 ? '' : `; no response from ${silent.join(', ')}`}${this.#peerProblems()}`;
+    return `${silent.length === 0 ? '' : `; no response from ${silent.join(', ')}`}${this.#peerProblems()}${adviseOnSilentVoters(this.#options.raft)}`;
   }
 
   #peerProblems(): string {

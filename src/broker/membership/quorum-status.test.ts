@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest';
 import type { MetadataImage } from '#metadata';
 import type { Voter } from '#raft';
-import { countPartitionsNotInSync, describeMissingVoters, explainLostMajority, findDownVoters } from './quorum-status.ts';
+import {
+  adviseOnSilentVoters,
+  countPartitionsNotInSync,
+  describeMissingVoters,
+  explainLostMajority,
+  findDownVoters,
+} from './quorum-status.ts';
 
 const voter = (id: number, more: Partial<Voter> = {}): Voter => ({
   id,
@@ -53,6 +59,20 @@ test.each([
 test('the metadata quorum has no majority when two of three voters have lost their disks', () => {
   expect(explainLostMajority({ voters, lostVoters: [voter(2)] })).toBeUndefined();
   expect(explainLostMajority({ voters, lostVoters: [voter(2), voter(3)] })).toContain('2 of its 3 voters have lost their disks (2, 3)');
+});
+
+test.each([
+  { lost: [2], silent: [1], advice: 'The disk of broker 2 was lost, so start broker 1' },
+  { lost: [], silent: [1, 2], advice: '' },
+  { lost: [2], silent: [], advice: '' },
+  { lost: [2], silent: [2], advice: '' },
+])('with lost voters $lost and silent voters $silent, the advice is $advice', ({ lost, silent, advice }) => {
+  const members = [1, 2, 3].map((id) => voter(id, { address: { host: '::1', port: id } }));
+  const unreachablePeers = new Map(silent.map((id) => [`[::1]:${id}`, 'ECONNREFUSED']));
+
+  const text = adviseOnSilentVoters({ voters: members, lostVoters: members.filter(({ id }) => lost.includes(id)), unreachablePeers });
+
+  expect(text.split('. ')[1] ?? '').toBe(advice);
 });
 
 test('a voter is down if it is fenced, silent or waits for its vote, but not because it is no broker', () => {

@@ -1,4 +1,6 @@
 import type { MetadataImage } from '#metadata';
+import { formatBrokerIds } from '#notation';
+import { formatAddress } from '#platform';
 import type { Raft, Voter } from '#raft';
 
 /**
@@ -45,4 +47,13 @@ export function explainLostMajority({ lostVoters, voters }: Pick<Raft, 'lostVote
   if (lostVoters.length === 0 || (voters.length - lostVoters.length) * 2 > voters.length) return undefined;
   const ids = lostVoters.map(({ id }) => id).join(', ');
   return `the cluster has no controller: ${lostVoters.length} of its ${voters.length} voters have lost their disks (${ids}). Restore their data directories from a copy, or see "quorum recover --help"`;
+}
+
+/** Names the ways out if lost disks have left no majority without the silent voters. Nobody can know whether those will return. */
+export function adviseOnSilentVoters(raft: Pick<Raft, 'lostVoters' | 'voters' | 'unreachablePeers'>): string {
+  const { lostVoters, voters, unreachablePeers } = raft;
+  const silent = voters.filter((voter) => !lostVoters.includes(voter) && unreachablePeers.has(formatAddress(voter.address)));
+  if (lostVoters.length === 0 || silent.length === 0 || (voters.length - lostVoters.length - silent.length) * 2 > voters.length) return '';
+  const [lost, needed] = [lostVoters, silent].map((some) => formatBrokerIds(some.map(({ id }) => id)));
+  return `. The disk of ${lost} was lost, so start ${needed}. Only if that will never be possible, see "quorum recover --help"`;
 }
