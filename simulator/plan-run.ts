@@ -1,3 +1,4 @@
+import type { MetadataImage } from '#metadata';
 import { SimulatedObjectServer, type SimulatedWorld } from '#platform';
 import type { Raft } from '#raft';
 import { FullOrHungDisk } from './checkers/full-or-hung-disk.ts';
@@ -5,7 +6,7 @@ import { compareReplicas, findUnconvergedPartition } from './checkers/replica-se
 import { RunningCheckers } from './checkers/running-checkers.ts';
 import { ClusterAdmin } from './clients/operator.ts';
 import { SimulatedClient } from './clients/simulated-client.ts';
-import { corruptingFaultKinds, hasOlderHints } from './faults/fault.ts';
+import { corruptingFaultKinds, hasOlderHints, slowingFaultKinds } from './faults/fault.ts';
 import { injectFault } from './faults/fault-injectors.ts';
 import { FaultScheduler } from './faults/nemesis.ts';
 import type { Plan } from './plan/plan.ts';
@@ -54,6 +55,7 @@ export class PlanRun {
       hasOlderHints: hasOlderHints(faults),
       cluster: () => this.#cluster,
     });
+    if (!faults.some(({ kind }) => slowingFaultKinds.includes(kind))) this.#checkers.images.add({ check: checkNoSlowDisk });
     const bucket = configuration.bucket && {
       server: new SimulatedObjectServer(world, configuration.bucket),
       key: configuration.bucket.isEncrypted ? world.random.fork('bucket key').bytes(32) : undefined,
@@ -287,4 +289,9 @@ export class PlanRun {
     await this.#cluster.run({ forMs: options.forMs, until: () => this.#workloadFailure !== undefined || (options.until?.() ?? false) });
     if (this.#workloadFailure !== undefined) throw this.#workloadFailure;
   }
+}
+
+function checkNoSlowDisk(image: MetadataImage): void {
+  const slow = image.brokers.all().find(({ hasSlowDisk }) => hasSlowDisk);
+  if (slow !== undefined) throw new Violation('L8', `the disk of broker ${slow.id} is marked as slow, although no fault has slowed it`);
 }

@@ -143,6 +143,9 @@ export function hasOlderHints(faults: readonly Fault[]): boolean {
   return faults.some((fault) => fault.kind === 'lose-hints');
 }
 
+/** Faults after which the controller may mark a disk as slow. */
+export const slowingFaultKinds: readonly FaultKind[] = ['slow-disk', 'disk-stall', 'power-cut-during-fsync'];
+
 /** Faults after which a broker may report a log as corrupt. */
 export const corruptingFaultKinds: readonly FaultKind[] = ['bit-flip', 'read-error', 'rotten-end'];
 

@@ -1,7 +1,10 @@
-import { type DiskFile, SimulatedDisk } from '#platform';
+import type { MetadataImage } from '#metadata';
+import { type DiskFile, SimulatedDisk, ThreadPool } from '#platform';
 import { crc32c, RecordBatch } from '#protocol';
 import { LogDirectory, PartitionLog } from '#storage';
 import { DiskReport } from '../../src/broker/membership/disk-report.ts';
+import { DiskComparison } from '../../src/metadata/controller/disk-comparison.ts';
+import { SyncSampler } from '../../src/storage/disk/sync-sampler.ts';
 import { Journal } from '../../src/storage/journal/journal.ts';
 import { ProducerStates } from '../../src/storage/producers/producer-state.ts';
 import { type Mutant, replaceGetter, replaceMethod } from './mutant.ts';
@@ -120,6 +123,43 @@ export const storageMutants: Readonly<Record<string, Mutant>> = {
     plant() {
       replaceGetter(DiskReport.prototype, 'cordonedLogDirs', () => () => []);
       replaceGetter(DiskReport.prototype, 'wantsFence', () => () => false);
+    },
+  },
+  'reads-take-all-threads': {
+    breaks: 'fsyncs wait in the thread pool behind reads',
+    plant() {
+      replaceMethod(ThreadPool.prototype, 'run', () => (_kind: string, work: () => unknown) => work());
+    },
+  },
+  'load-counts-as-slow-disk': {
+    breaks: 'the time that an fsync needs for many bytes counts against the disk',
+    plant() {
+      replaceMethod(
+        SyncSampler.prototype,
+        'start',
+        (start) =>
+          function (this: SyncSampler) {
+            const end = start.call(this);
+            return (hasSucceeded: boolean) => {
+              this.appendedBytes = 0;
+              end(hasSucceeded);
+            };
+          },
+      );
+    },
+  },
+  'other-slow-disks-ignored': {
+    breaks: 'the controller marks a slow disk without regard to the marks of other brokers',
+    plant() {
+      replaceMethod(
+        DiskComparison.prototype,
+        'report',
+        (report) =>
+          function (this: DiskComparison, image: MetadataImage, ...rest: unknown[]) {
+            const all = () => image.brokers.all().map((broker) => ({ ...broker, hasSlowDisk: false }));
+            return report.call(this, { brokers: { all } }, ...rest);
+          },
+      );
     },
   },
   'checksums-ignored': {

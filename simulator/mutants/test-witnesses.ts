@@ -30,6 +30,9 @@ export const testWitnesses: Readonly<Record<string, TestWitness>> = {
     failsWith: 'AssertionError',
   },
   'damage-is-not-reported': { file: 'simulator/scenarios/handovers.test.ts', name: 'a damaged leader', failsWith: 'Error' },
+  'reads-take-all-threads': { file: 'simulator/scenarios/slow-disks.test.ts', name: 'replaying consumers', failsWith: 'AssertionError' },
+  'load-counts-as-slow-disk': { file: 'simulator/scenarios/slow-disks.test.ts', name: 'a hot partition', failsWith: 'AssertionError' },
+  'other-slow-disks-ignored': { file: 'simulator/scenarios/slow-disks.test.ts', name: 'moves once, returns', failsWith: 'AssertionError' },
   // In a cluster, the step-down for a longer log hides this bug.
   'loss-per-broker': {
     file: 'src/storage/recovery/missing-files.test.ts',

@@ -18,6 +18,7 @@ import { type HttpResponse, sendHttpRequest } from '../clients/http-exchange.ts'
 import { RandomReader } from '../clients/random-reader.ts';
 import { SimulatedClient } from '../clients/simulated-client.ts';
 import { createTopicWithRetries } from '../clients/topic-requests.ts';
+import { LimitedDisk } from '../limited-disk.ts';
 import { preloadHttpServer } from '../preload-http-server.ts';
 import { brokerPort, SimulatedCluster, timelineLogger } from '../simulated-cluster.ts';
 import { Timeline } from '../timeline.ts';
@@ -30,6 +31,8 @@ export interface ScenarioOptions {
   readonly racks?: readonly string[];
   /** The personality of each broker's disk. Default: linux */
   readonly disks?: readonly DiskPersonalityName[];
+  /** Gives the first process of each broker a {@link LimitedDisk}. */
+  readonly hasLimitedDisks?: boolean;
   readonly seeds?: number;
   /** Gives the brokers a bucket: {@link ScenarioCluster.store}. */
   readonly bucket?: Omit<BucketOptions, 'store'>;
@@ -58,6 +61,7 @@ export class ScenarioCluster {
   readonly store = new MemoryObjectStore();
   /** The hosts whose next broker starts without the bucket. */
   readonly withoutBucket = new Set<string>();
+  readonly limitedDisks = new Map<string, LimitedDisk>();
   readonly #options: ScenarioOptions;
   readonly #client: SimulatedClient;
   readonly #randomReader: RandomReader;
@@ -80,6 +84,7 @@ export class ScenarioCluster {
       bucket: options.bucket && ((name) => (this.withoutBucket.has(name) ? undefined : { ...options.bucket, store: this.store })),
     });
     for (const [index, disk] of options.disks?.entries() ?? []) this.world.node(this.names[index]!).replaceDisk(disk);
+    if (options.hasLimitedDisks) for (const name of this.names) this.limitedDisks.set(name, new LimitedDisk(this.world.node(name)));
     this.#client = new SimulatedClient(this.world, 'client', this.cluster.addresses);
     this.#randomReader = new RandomReader(this.#client, this.history);
   }
@@ -338,6 +343,7 @@ export class ScenarioCluster {
   endAllFaults(): void {
     this.timeline.note('* all faults are over');
     this.world.network.healAll();
+    for (const disk of this.limitedDisks.values()) disk.extraSyncMs = () => 0;
     for (const name of this.names) {
       const node = this.world.node(name);
       node.disk.setSlowness(1);

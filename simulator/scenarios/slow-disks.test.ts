@@ -1,4 +1,8 @@
 import { expect } from 'vitest';
+import { sleep } from '#platform';
+import { fetchRecords } from '../clients/fetching.ts';
+import { SimulatedClient } from '../clients/simulated-client.ts';
+import { brokerPort } from '../simulated-cluster.ts';
 import { scenario } from './scenario.ts';
 import type { ScenarioCluster } from './scenario-cluster.ts';
 
@@ -119,3 +123,83 @@ for (const position of [0, 1]) {
     expect(raftOf(others[0]!).leader.leaderEpoch).toBe(leaderEpoch);
   });
 }
+
+const limited = { ...options, hasLimitedDisks: true };
+const markedBrokers = (cluster: ScenarioCluster) =>
+  cluster.cluster.latestImage!.brokers.all().flatMap(({ id, hasSlowDisk }) => (hasSlowDisk ? [cluster.cluster.hostNameOf(id)] : []));
+
+/** Repeats `act` for a time, with pauses of 250 ms. */
+async function repeatFor(cluster: ScenarioCluster, ms: number, act: () => Promise<unknown>): Promise<void> {
+  for (const end = cluster.world.nowMs + ms; cluster.world.nowMs < end; await cluster.runForMs(250)) await act();
+}
+
+/** Starts a consumer that reads the first record of `orders` again and again. Returns a function that stops it. */
+function startReplay(cluster: ScenarioCluster, name: string): () => void {
+  const client = new SimulatedClient(cluster.world, name, []);
+  const at = { topicId: cluster.cluster.latestImage!.topics.byName('orders')!.id, partition: 0, fetchOffset: 0n, maxBytes: 100 };
+  void (async () => {
+    for (; !client.isStopped; await sleep(client.clock, 20))
+      await fetchRecords(client, cluster.history, { host: cluster.leaderOf('orders'), port: brokerPort }, at);
+  })();
+  return () => client.stop();
+}
+
+scenario(
+  'L8: a hot partition and replaying consumers move no leader',
+  { ...limited, properties: { 'memory.max.bytes': String(192 * 2 ** 20) } },
+  async (cluster) => {
+    await cluster.createTopic('orders', { replicationFactor: 2, configs: { 'max.message.bytes': '4000000' } });
+    await cluster.createTopic('quiet', { replicationFactor: 1 });
+    const { replicas, partitionEpoch } = cluster.partitionImage('orders');
+    await cluster.reassign('quiet', [[1, 2, 3].find((id) => !replicas.includes(id))!]);
+    const disk = cluster.limitedDisks.get(cluster.leaderOf('orders'))!;
+    for (const each of cluster.limitedDisks.values()) Object.assign(each, { readMs: 80, bytesPerMs: 25_000 });
+    const writeAndCheck = async (bytes: number) => {
+      await cluster.produce('orders', `idempotent-1:${written++}:${'x'.repeat(bytes)}`);
+      await cluster.produce('quiet', `idempotent-1:${written++}:paid`);
+      expect(markedBrokers(cluster)).toEqual([]);
+    };
+    await writeAndCheck(1);
+    await cluster.runForMs(7000);
+    const replays = Array.from({ length: 16 }, (_, index) => startReplay(cluster, `replay-${index}`));
+
+    await repeatFor(cluster, 16_000, () => writeAndCheck(3_000_000).then(() => cluster.runForMs(1000)));
+    await repeatFor(cluster, 18_000, () => writeAndCheck(1));
+
+    for (const stop of replays) stop();
+    expect(cluster.partitionImage('orders').partitionEpoch).toBe(partitionEpoch);
+    expect(disk.reads).toBeGreaterThan(400);
+    expect(disk.longestSyncMs).toBeGreaterThan(100);
+  },
+);
+
+scenario('L8: a leader whose load slows down every disk moves once, returns, and stays', limited, async (cluster) => {
+  await cluster.createTopic('orders');
+  const leaders = [cluster.leaderOf('orders')];
+  for (const [name, disk] of cluster.limitedDisks) disk.extraSyncMs = () => (cluster.leaderOf('orders') === name ? 200 : 0);
+
+  await repeatFor(cluster, 120_000, async () => {
+    await write(cluster);
+    if (cluster.leaderOf('orders') !== leaders.at(-1)) leaders.push(cluster.leaderOf('orders'));
+  });
+
+  expect(leaders).toEqual([leaders[0], expect.any(String), leaders[0]]);
+  expect(markedBrokers(cluster)).toEqual([]);
+});
+
+scenario(
+  'L8: only one of two slow disks is marked, and the other one after the first has died',
+  { ...limited, brokers: 5 },
+  async (cluster) => {
+    await cluster.createTopic('orders');
+    const slow = cluster.followersOf('orders').slice(0, 2);
+    for (const name of slow) cluster.limitedDisks.get(name)!.extraSyncMs = () => 200;
+
+    await repeatFor(cluster, 30_000, () => write(cluster));
+    expect(markedBrokers(cluster)).toHaveLength(1);
+
+    const first = markedBrokers(cluster)[0]!;
+    cluster.crash(first);
+    await writeUntil(cluster, 30_000, () => markedBrokers(cluster).join() === slow.find((name) => name !== first));
+  },
+);
