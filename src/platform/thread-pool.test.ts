@@ -25,7 +25,7 @@ test('a read from the page cache does not wait for reads from the disk', async (
 });
 
 test.each([
-  { after: 'a fast one', readsMs: [1], pauseMs: 0, expected: 20 },
+  { after: 'a fast one', readsMs: [1], pauseMs: 0, expected: 10 },
   { after: 'a pause', readsMs: [1], pauseMs: 10, expected: 2 },
   { after: 'a slow and a fast one', readsMs: [80, 1], pauseMs: 0, expected: 2 },
 ])('$expected of 20 cached reads start at once after $after', async ({ readsMs, pauseMs, expected }) => {

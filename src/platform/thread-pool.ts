@@ -5,8 +5,8 @@ import { Semaphore } from './semaphore.ts';
 /** Work that can occupy a thread for long. Each kind has its own queue, so a hanging NAS or a replay does not stop the others. */
 export type PoolWork = 'read' | 'cached read' | 'removal' | 'bucket' | 'key derivation' | 'lookup';
 
-/** Cached reads skip the limits if a fast one has started in the last 10 ms. A slow one suspends this for ten times its duration. */
-const cachedReads = { trustMs: 10, slowMs: 50, distrustFactor: 10 };
+/** Eight cached reads skip the limits if a fast one has started in the last 10 ms. A slow one suspends this for ten times its duration. */
+const cachedReads = { max: 8, trustMs: 10, slowMs: 50, distrustFactor: 10 };
 
 /**
  * Keeps threads of libuv's pool free for writes and fsyncs, which use it directly. The pool has one queue, so an fsync behind other work
@@ -16,6 +16,7 @@ export class ThreadPool {
   readonly #threadsPerKind: number;
   readonly #kinds = new Map<PoolWork, Semaphore>();
   readonly #shared: Semaphore;
+  #cachedReads = 0;
   #trustedUntil = 0;
   #distrustedUntil = 0;
 
@@ -28,13 +29,14 @@ export class ThreadPool {
   run<Result>(kind: PoolWork, work: () => Promise<Result>, signal?: AbortSignal): Promise<Result> {
     const start = kind === 'cached read' ? () => this.#measure(work) : work;
     // A permit returns only in the next turn of the event loop, so the limits would cost a busy broker most of its small reads.
-    if (kind === 'cached read' && performance.now() < this.#trustedUntil) return start();
+    if (kind === 'cached read' && this.#cachedReads < cachedReads.max && performance.now() < this.#trustedUntil) return start();
     return getOrInsert(this.#kinds, kind, () => new Semaphore(this.#threadsPerKind)).run(() => this.#shared.run(start, signal), signal);
   }
 
   async #measure<Result>(read: () => Promise<Result>): Promise<Result> {
     const startedAt = performance.now();
-    const result = await read();
+    this.#cachedReads++;
+    const result = await read().finally(() => this.#cachedReads--);
     const now = performance.now();
     if (now - startedAt >= cachedReads.slowMs) this.#distrustedUntil = now + cachedReads.distrustFactor * (now - startedAt);
     this.#trustedUntil = now < this.#distrustedUntil ? 0 : startedAt + cachedReads.trustMs;
