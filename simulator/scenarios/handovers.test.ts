@@ -1,4 +1,5 @@
 import { expect, onTestFinished, vi } from 'vitest';
+import type { SimulatedDisk } from '#platform';
 import { buildRecordBatch, type ErrorName, KafkaError } from '#protocol';
 import { electLeaders } from '#protocol/apis/elect-leaders.ts';
 import { produce } from '#protocol/apis/produce.ts';
@@ -117,6 +118,26 @@ for (const [name, move] of Object.entries(moves)) {
     const stored = await fast.expectNoLoss();
     expect(fast.longestPauseMs).toBeLessThan(400);
     expect(durable.refused.filter((value) => stored.has(value))).toEqual([]);
+  });
+}
+
+const diskFaults: Record<string, (disk: SimulatedDisk) => void> = {
+  slow: (disk) => disk.stallNext('sync', 150, { times: Number.POSITIVE_INFINITY }),
+  full: (disk) => disk.setFreeBytes(200_000),
+};
+
+for (const [name, cause] of Object.entries(diskFaults)) {
+  scenario(`P17: a leader with a ${name} disk loses no record with acks=1`, manual, async (cluster) => {
+    const [leader, ...followers] = await setUp(cluster);
+    for (const follower of followers) delay(cluster, follower, 200);
+    const writer = new Writer(cluster, { intervalMs: 50 });
+    await cluster.runForMs(1000);
+
+    cause(cluster.world.node(leader).disk);
+    await cluster.waitUntil(() => !cluster.partitionImage('orders').isr.includes(idOf(cluster, leader)));
+
+    cluster.world.node(leader).disk.setFreeBytes(undefined);
+    await writer.expectNoLoss();
   });
 }
 
