@@ -72,6 +72,7 @@ describe.each(platformsUnderTest)('random numbers of the $name platform', ({ run
       expect(counts).toHaveLength(5);
       for (const count of counts) expect(Math.abs(count - 1000)).toBeLessThan(200);
       expect(random.below(1)).toBe(0);
+      for (const bound of [2 ** 48 - 1, 2 ** 48, Number.MAX_SAFE_INTEGER]) expect(random.below(bound)).toBeLessThan(bound);
       for (let draw = 0; draw < 100; draw++) {
         const large = random.below(2 ** 32);
         expect(Number.isInteger(large) && large >= 0 && large < 2 ** 32).toBe(true);

@@ -5,7 +5,8 @@ import { createUuid } from '../uuid.ts';
 /** Cryptographically secure random numbers of the operating system, suitable for secrets and nonces. */
 export class SystemRandom implements Random {
   below(bound: number): number {
-    return bound === 1 ? 0 : randomInt(bound);
+    // randomInt refuses larger bounds, which an int64 setting can have.
+    return bound < 2 ** 48 ? randomInt(bound) : Math.floor(this.fraction() * bound);
   }
 
   fraction(): number {
