@@ -211,7 +211,7 @@ async function openVoter(
   const logDirectory = await LogDirectory.open({
     platform,
     path: root,
-    savesRecentBatches: true,
+    isMigration: true,
     configFor: (topic) => (topic === metadataTopicName ? metadataLogConfig : (configFor?.(topic) ?? defaultLogConfig)),
   });
   try {

@@ -20,8 +20,8 @@ export interface LogDirectoryOptions {
   tailCacheBytes?: number;
   /** Memory for compaction and for searches by timestamp. Default: no limit. */
   decompression?: DecompressionAccount;
-  /** Whether Apache Kafka opens the directory next; see {@link LogHost.savesRecentBatches}. */
-  savesRecentBatches?: boolean;
+  /** Whether Apache Kafka may have crashed in the directory, or opens it next; see {@link LogHost.savesRecentBatches}. */
+  isMigration?: boolean;
   /** Whether retention and compaction wait until records are in a bucket; see `ReplicaLog.uploaded`. */
   hasBucket?: boolean;
   /** Maximum number of producer states. Above it, the states of idle producers expire before producer.id.expiration.ms. */

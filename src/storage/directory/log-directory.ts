@@ -233,7 +233,7 @@ export class LogDirectory {
       readAhead: new ReadAhead(clock, readAheadBytes),
       indexCache: new IndexCache(indexBytes),
       decompression: options.decompression,
-      savesRecentBatches: options.savesRecentBatches ?? false,
+      savesRecentBatches: options.isMigration ?? false,
       hasBucket: options.hasBucket ?? false,
       deletedTopics: this.deletedTopics,
       syncDataDirectory: () => this.#directorySync.run(),
@@ -643,17 +643,18 @@ export class LogDirectory {
   async #load(): Promise<void> {
     const { disk, clock } = this.#host;
     const started = clock.monotonic();
-    await writeFormatNumber(disk, this.path);
     await undoInterruptedSalvages(disk, this.path);
     const names = disk.list(this.path);
     const { path, setAside } = this;
     const logger = this.#logger;
-    const { incarnationId, isStrict = isMetadataTopic } = this.#options;
+    const { incarnationId, isMigration, isStrict = isMetadataTopic } = this.#options;
     const { file } = this.#checkpoints.recoveryPoints;
     const recoveryPoints = file.wasMissing ? undefined : [...file.entriesAtStartup];
-    const lastRun = new LastRun({ disk, path, recoveryPoints, isStrict, incarnationId, isCopy: this.#lock.isCopyOfLocked });
+    const lastRun = new LastRun({ disk, path, recoveryPoints, isStrict, incarnationId, isMigration, isCopy: this.#lock.isCopyOfLocked });
     this.#lastRun = lastRun;
     await lastRun.startRecovery();
+    // After the run marker, which remembers that this file was missing.
+    await writeFormatNumber(disk, path);
     setAside.load();
     const repairs = new Repairs({ disk, logger, setAside, lastRun });
     const journal = await inspectJournal(disk, clock, path);
@@ -663,6 +664,7 @@ export class LogDirectory {
     const loader = new PartitionLoader({
       host: this.#host,
       ending: lastRun.ending,
+      followsKafka: lastRun.followsKafka,
       hadFailure,
       checkpoints: this.#checkpoints,
       journal,

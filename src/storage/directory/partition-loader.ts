@@ -42,6 +42,7 @@ export type PartitionProperties = Pick<PartitionLogOptions, 'topic' | 'partition
 export interface PartitionLoaderOptions {
   readonly host: LogHost;
   readonly ending: Ending;
+  readonly followsKafka: boolean;
   /** Whether the last run ended after a disk error. */
   readonly hadFailure: boolean;
   readonly checkpoints: DirectoryCheckpoints;
@@ -123,7 +124,7 @@ export class PartitionLoader {
   }
 
   async #recover(owner: Owner, topicId: string, files: PartitionFiles): Promise<PartitionLog> {
-    const { checkpoints, ending, hadFailure, host, journal, repairs, configOf, isStrict, createLog } = this.#options;
+    const { checkpoints, ending, followsKafka, hadFailure, host, journal, repairs, configOf, isStrict, createLog } = this.#options;
     const { topic, partition } = owner;
     const { recoveryPoints, logStartOffsets, cleanedOffsets, purgedTombstones } = checkpoints;
     const config = configOf(topic);
@@ -136,10 +137,11 @@ export class PartitionLoader {
       isStrict: isStrict(topic),
       now: host.clock.now(),
       ending,
+      followsKafka,
       recoveryPoint: recoveryPoints.file.wasMissing ? undefined : (recoveryPoints.find(topic, partition) ?? 0n),
       logStart: logStartOffsets.file.find(topic, partition),
       hasCleanedOffset: cleanedOffset !== undefined,
-      isInJournal: (offset: bigint) => journal.contains({ topicId, partition }, offset),
+      isInJournal: (offset: bigint, upTo?: bigint) => journal.contains({ topicId, partition }, offset, upTo),
     };
     const recovered = await recoverLog(evidence, {
       carryOut: (findings) => repairs.carryOut(owner, findings),

@@ -1,6 +1,6 @@
 /**
- * Names of partition directories and of the files in them, as in Kafka. Only the suffixes `.checksum`, `.truncated`, `.fresh` and
- * `.guessed-start` do not exist in Kafka.
+ * Names of partition directories and of the files in them, as in Kafka. Only the suffixes `.checksum`, `.truncated`, `.fresh`,
+ * `.guessed-start` and `.log-start` do not exist in Kafka.
  */
 
 /** Files of a segment that can be rebuilt from its `.log` file. */
@@ -23,12 +23,14 @@ export const cleanedSuffix = '.cleaned';
 export const swapSuffix = '.swap';
 /** Suffix of an empty file beside a first segment whose predecessors may have been removed by mistake. Apache Kafka ignores it. */
 export const guessedStartSuffix = '.guessed-start';
+/** Suffix of an empty file that says that all records below its offset were deleted on purpose. Apache Kafka ignores it. */
+export const logStartSuffix = '.log-start';
 export const temporarySuffix = '.tmp';
 /** Maximum length of a file name in common file systems. */
 const maxFileNameLength = 255;
 
 /** Returns the name of a segment file: `00000000000000000042.log` for base offset 42. */
-export function segmentFileName(baseOffset: bigint, suffix: SegmentSuffix | typeof guessedStartSuffix): string {
+export function segmentFileName(baseOffset: bigint, suffix: SegmentSuffix | typeof guessedStartSuffix | typeof logStartSuffix): string {
   return baseOffset.toString().padStart(20, '0') + suffix;
 }
 

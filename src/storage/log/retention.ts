@@ -23,7 +23,7 @@ export function findExpiredSegments(segments: Segments, retention: Retention, { 
   let excessBytes = retention.retentionBytes < 0 ? -1 : segments.size - retention.retentionBytes;
   const expired: Segment[] = [];
   for (const [index, segment] of list.entries()) {
-    if ((list[index + 1]?.baseOffset ?? logEndOffset) > upTo || segment.size === 0) break;
+    if ((list[index + 1]?.baseOffset ?? logEndOffset) > upTo || (segment.size === 0 && segment === segments.active)) break;
     if (!isTooOld(segment, retention, now) && excessBytes < segment.size) break;
     excessBytes -= segment.size;
     expired.push(segment);

@@ -4,7 +4,7 @@ import { batchesIn } from '#protocol';
 import { writeEpochCheckpoint, writeOffsetCheckpoint } from '../format/checkpoint-files.ts';
 import { segmentFileName } from '../format/file-names.ts';
 import { defaultLogConfig, type LogDirectory, verifyDirectory } from '../index.ts';
-import { batchOf, contentOf, openDirectory, startWorld, topicId, type World } from '../testing.ts';
+import { batchOf, contentOf, openDirectory, readBatches, startWorld, textsOf, topicId, type World } from '../testing.ts';
 import { type FindingKind, findingRows } from './findings.ts';
 import { readFiles, recordFindings, writeFile } from './testing.ts';
 
@@ -188,7 +188,7 @@ const cases: Record<FindingKind, Case> = {
   compactionGap: {
     after: 'shutdown',
     change: (s) => {
-      s.remove(/checksum|02\.log/);
+      s.remove(/kafka-lite-format|checksum|02\.log/);
       s.write(0, batchAt(1));
     },
     offsets: [1, 4, 5],
@@ -305,7 +305,8 @@ test('a log whose first segment was removed keeps its log start offset, so that 
     const directory = await openDirectory(stopped.world);
     const log = directory.partition('orders', 0)!;
     expect([start, log.logStartOffset, directory.findMissingOffsets(log)]).toEqual([start, 0n, expect.stringContaining('offsets 0 to 1')]);
-    expect(await contentOf(log)).toEqual(['2:2', '3:3', '4:4', '5:5']);
+    await expect(contentOf(log)).rejects.toThrow('offsets 0 to 1 are damaged');
+    expect(textsOf(await readBatches(log, 2n, 1000, 4n))).toEqual(['2:2', '3:3']);
     await directory.close();
   }
 });

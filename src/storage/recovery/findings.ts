@@ -135,7 +135,7 @@ const rows = {
     mayLoseRecords: true,
   },
   compactionGap: {
-    found: 'offsets are missing between segments of Apache Kafka, in a log that was compacted',
+    found: 'offsets are missing between segments of a compacted log, at the first start after Apache Kafka',
     means: 'compaction has removed the records',
     action: 'keep',
     besides: 'rename the later segment to the start of the gap',
@@ -143,13 +143,13 @@ const rows = {
   },
   missingOffsets: {
     found: 'any other gap between segments, before the first segment, or before the last batch',
-    means: 'a segment was removed, or a base offset is corrupt',
+    means: 'a segment was removed or shortened, or a base offset is corrupt',
     action: 'keep',
-    besides: 'copy the log from the leader, if there is another one',
+    besides: 'repair the offsets as a damaged range, or copy the log from the leader',
     mayLoseRecords: true,
   },
   unknownLogStart: {
-    found: 'the first segment starts above offset 0, and neither a log start offset nor leader epochs say why',
+    found: 'the first segment starts above offset 0, and no file says why, or only those of Apache Kafka disagree',
     means: 'retention has deleted the earlier segments, or they were removed',
     action: 'keep',
     besides: 'copy the log from the leader, if its log starts earlier',
@@ -256,4 +256,6 @@ export interface Finding {
   readonly isDamagedRange?: boolean;
   /** A log file that gets another name, after the action. */
   readonly rename?: { readonly from: string; readonly to: string };
+  /** A log file that takes the place of missing offsets. */
+  readonly create?: { readonly path: string; readonly bytes: Buffer };
 }

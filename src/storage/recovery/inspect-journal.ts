@@ -13,9 +13,9 @@ export class JournalContent {
   /** The offset ranges with records, by partition. */
   readonly #ranges = new Map<string, { from: bigint; to: bigint }[]>();
 
-  /** Whether the journal can continue a log that ends at this offset. */
-  contains({ topicId, partition }: JournaledPartition, offset: bigint): boolean {
-    return this.#ranges.get(`${topicId}-${partition}`)?.some(({ from, to }) => from <= offset && offset < to) ?? false;
+  /** Whether the journal can continue a log that ends at this offset, at least up to another offset. */
+  contains({ topicId, partition }: JournaledPartition, offset: bigint, upTo = offset + 1n): boolean {
+    return this.#ranges.get(`${topicId}-${partition}`)?.some(({ from, to }) => from <= offset && upTo <= to) ?? false;
   }
 
   add({ topicId, partition, from, to, records }: JournalEntry): void {

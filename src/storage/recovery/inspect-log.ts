@@ -1,5 +1,5 @@
 import { type DiskFile, finishSteps } from '#platform';
-import { RecordBatch, recordBatchHeaderSize } from '#protocol';
+import { buildEmptyBatch, maxOffset, RecordBatch, recordBatchHeaderSize } from '#protocol';
 import {
   baseOffsetAt,
   batchSizeAt,
@@ -12,7 +12,14 @@ import {
 } from '../format/batch-scan.ts';
 import { type EpochEntry, epochCheckpointFile, type PartitionOffset, readEpochCheckpoint } from '../format/checkpoint-files.ts';
 import { EpochCache } from '../format/epoch-cache.ts';
-import { derivedSuffixes, offsetOfFileName, offsetsOfFiles, segmentFileName, truncatedSuffix } from '../format/file-names.ts';
+import {
+  derivedSuffixes,
+  logStartSuffix,
+  offsetOfFileName,
+  offsetsOfFiles,
+  segmentFileName,
+  truncatedSuffix,
+} from '../format/file-names.ts';
 import { isCompacted } from '../format/log-config.ts';
 import { isUnflushedPartition } from '../format/partition-metadata.ts';
 import { decodeProducerSnapshot, encodeProducerSnapshot, readSnapshotStamp } from '../format/producer-snapshot.ts';
@@ -41,18 +48,20 @@ export interface LogEvidence extends PartitionFiles, Pick<SegmentOptions, 'index
   readonly isStrict: boolean;
   readonly now: number;
   readonly ending: Ending;
+  /** See LastRun.followsKafka. */
+  readonly followsKafka: boolean;
   /** 0n if the checkpoint has no entry for the log; undefined if the checkpoint is missing. */
   readonly recoveryPoint: bigint | undefined;
   readonly logStart: PartitionOffset | undefined;
   /** Whether the checkpoint of the log cleaner has an entry for the log. */
   readonly hasCleanedOffset: boolean;
-  /** Whether the journal can continue the log from this offset on. */
-  readonly isInJournal: (offset: bigint) => boolean;
+  /** Whether the journal can continue the log from this offset on, at least up to another offset. */
+  readonly isInJournal: (offset: bigint, upTo?: bigint) => boolean;
   /** If set, every batch is checked, and this function gets the size of each segment afterwards. */
   readonly verified?: (bytes: number) => void;
 }
 
-/** A log as it is after its findings are carried out. Only the findings are valid if one of them fails the log or renames a segment. */
+/** A log as it is after its findings are carried out. Only the findings are valid if one of them fails the log, or renames or creates a segment. */
 export interface InspectedLog {
   readonly findings: readonly Finding[];
   /** Empty if the log needs a new segment at its log start offset. */
@@ -164,7 +173,7 @@ class Inspection {
 
   /** Finds the log start offset, and removes the segments below it from the list. */
   #findLogStart(): bigint {
-    const { disk, directory, topicId, logStart, isStrict } = this.#evidence;
+    const { disk, directory, names, topicId, logStart, isStrict, recoveryPoint = 0n } = this.#evidence;
     const segments = this.#segments;
     const firstEpochStart = this.#savedEpochs[0]?.startOffset;
     const saved = logStart && confirmsLogStart(segments, logStart, { topicId, firstEpochStart }) ? logStart.offset : undefined;
@@ -188,16 +197,23 @@ class Inspection {
       this.#removeFrom(0, 'lostWrite', `offsets 0 to ${first - 1n} are missing in ${directory}, which was never flushed`);
       return 0n;
     }
-    // Either hint may be older than the last deletion of segments.
-    const [expected] = [saved, firstEpochStart].filter((offset) => offset !== undefined).sort((a, b) => (a < b ? 1 : -1));
+    // The hints may be older than the last deletion of segments.
+    const starts = [saved, firstEpochStart, ...offsetsOfFiles(names, logStartSuffix)].filter((offset) => offset !== undefined);
+    const expected = starts.reduce(maxOffset, 0n);
     // Raft compares the start of the metadata log with its snapshots.
-    if ((expected ?? 0n) >= first || isStrict) return first;
-    if (expected === undefined) {
+    if (expected >= first || isStrict) return first;
+    if (starts.length === 0 || this.#followsKafka) {
       this.#add('unknownLogStart', segments[0]!.location, `${directory} starts at offset ${first}`);
       return first;
     }
+    // An empty segment makes the gap a damaged range. Above the recovery point, it would look like a lost write.
+    // Take the name of the lost segment if its index is left, because the log start offset may be within a batch.
+    const base = offsetsOfFiles(names, '.index').findLast((offset) => offset <= expected) ?? expected;
+    const isRange = first <= recoveryPoint && truncated === undefined && first - base <= maxRelativeOffset;
+    const create = { path: `${directory}/${segmentFileName(base, '.log')}`, bytes: Buffer.alloc(0) };
+    const { location } = segments[0]!;
+    this.#add('missingOffsets', location, `offsets ${expected} to ${first - 1n} are missing before ${location}`, isRange ? { create } : {});
     // Keep the log start offset. Otherwise, if this replica leads, its followers would delete the missing records too.
-    this.#add('missingOffsets', segments[0]!.location, `offsets ${expected} to ${first - 1n} are missing before ${segments[0]!.location}`);
     return expected;
   }
 
@@ -320,11 +336,13 @@ class Inspection {
     }
     // An append starts a segment after a gap only if the gap is too large for an index.
     const isTooLarge = (this.#indexed.get(segment) ?? segment.baseOffset) - from > maxRelativeOffset;
-    if (!isTooLarge && ((ending === 'crash' && isUnflushed) || isInJournal(from))) {
+    if (isTooLarge) return true;
+    // Remove flushed records only if the journal brings all of them back.
+    const isFlushed = this.#endsBelowRecoveryPoint(index - 1);
+    if (isFlushed ? isInJournal(from, recoveryPoint) : (ending === 'crash' && isUnflushed) || isInJournal(from)) {
       this.#removeFrom(index, this.#kindOfLostWrite(later), detail);
       return false;
     }
-    if (isTooLarge) return true;
     const previous = this.#segments[index - 1]!;
     const { baseOffset: to } = segment;
     this.#gaps.push({ from, to, previous, segment });
@@ -336,9 +354,18 @@ class Inspection {
     return true;
   }
 
-  /** The log cleaner of Apache Kafka leaves gaps after segments. That of this program does not. */
+  /** Only Apache Kafka leaves gaps after segments, and the first start after it closes them. */
   #mayEndWithGap(segment: Segment): boolean {
-    return this.#wasCompacted && !segment.hasProvisionalIndexes && !(segment.size > 0 && this.#indexed.has(segment));
+    return this.#wasCompacted && !segment.hasProvisionalIndexes && this.#followsKafka;
+  }
+
+  /** The first start may have failed to read this log. Its newest snapshot is then still that of Apache Kafka, without a stamp. */
+  get #followsKafka(): boolean {
+    const { disk, directory, names, followsKafka } = this.#evidence;
+    const newest = offsetsOfFiles(names, '.snapshot').at(-1);
+    if (followsKafka || newest === undefined) return followsKafka;
+    const path = `${directory}/${segmentFileName(newest, '.snapshot')}`;
+    return readSnapshotStamp(disk, path) === undefined && decodeProducerSnapshot(disk.readFile(path)) !== undefined;
   }
 
   #addDamage(segment: Segment, range: DamagedRange, epochs: readonly EpochEntry[]): void {
@@ -512,10 +539,16 @@ class Inspection {
         this.#add('missingOffsets', path, detail, { isDamagedRange: segment !== undefined && previous.damage.missing !== undefined });
       } else if (segment) {
         previous.damage.remove((range) => range === previous.damage.missing);
-        // Without the gap between the files, a crash can never make it look like a lost write. Only its name holds the offset of an empty last segment.
+        // Close the gap, because the next start would take it for damage. Only its name holds the offset of an empty last segment.
         const canRename = (segment.size > 0 || segment !== this.#segments.at(-1)) && segment.endOffset - from <= maxRelativeOffset;
-        const rename = { from: path, to: `${directory}/${segmentFileName(from, '.log')}` };
-        this.#findings.push({ kind: 'compactionGap', path, detail, ...(canRename && { rename }) });
+        const start = `${directory}/${segmentFileName(from, '.log')}`;
+        const bytes = buildEmptyBatch({
+          baseOffset: from,
+          endOffset: to,
+          leaderEpoch: this.#epochs.epochOf(from - 1n) ?? 0,
+          timestamp: -1n,
+        });
+        this.#add('compactionGap', path, detail, canRename ? { rename: { from: path, to: start } } : { create: { path: start, bytes } });
       }
     }
   }
@@ -572,7 +605,7 @@ class Inspection {
     this.#add(kind, tail?.path ?? files[0]!, detail, { files: files.reverse(), ...(tail && { tail }) });
   }
 
-  #add(kind: FindingKind, path: string, detail: string, rest: Pick<Finding, 'files' | 'tail' | 'isDamagedRange'> = {}): void {
+  #add(kind: FindingKind, path: string, detail: string, rest: Partial<Finding> = {}): void {
     const isFatal = this.#evidence.isStrict && findingRows[kind].mayLoseRecords;
     this.#findings.push({ kind: isFatal ? 'incompleteMetadataLog' : kind, path, detail, ...rest });
   }

@@ -24,11 +24,15 @@ export interface LastRunOptions {
   /** Whether the directory is a copy of a locked one. */
   readonly isCopy: boolean;
   readonly incarnationId?: string | undefined;
+  /** See LogDirectoryOptions.isMigration. */
+  readonly isMigration?: boolean | undefined;
 }
 
 /** How the last run in a data directory has ended, and what the controller must know about it. The constructor only reads. */
 export class LastRun {
   readonly ending: Ending;
+  /** Whether files show that Apache Kafka has used the directory since the last complete recovery. A lost file of ours does not show that. */
+  readonly followsKafka: boolean;
   readonly findings: Finding[] = [];
   readonly #options: LastRunOptions;
   #marker: RunMarker;
@@ -49,11 +53,13 @@ export class LastRun {
     const isForeign = partitions.some(({ topic }) => isStrict(topic) && recoveryPoints?.every((entry) => entry.topic !== topic));
     if (hasCrashed) this.ending = isForeign || running?.isRecovering ? 'unknown' : 'crash';
     else this.ending = shutdown ? 'clean' : 'unknown';
+    const isUsedByOther = isForeign || !names.includes(ownFiles.format) || (options.isMigration === true && this.ending === 'unknown');
+    this.followsKafka = isUsedByOther || running?.isRecovering === true;
     this.#marker = {
       brokerEpoch: (running ?? shutdown)?.brokerEpoch ?? -1n,
       laterIncarnationIds: [...(running?.laterIncarnationIds ?? []), ...this.#ownIds],
       // If recovery is interrupted, the next start must not know more than this one.
-      isRecovering: this.ending === 'unknown' || isForeign || recoveryPoints === undefined,
+      isRecovering: this.ending === 'unknown' || this.followsKafka || recoveryPoints === undefined,
     };
 
     const add = (kind: Finding['kind'], detail: string) => this.findings.push({ kind, path, detail });

@@ -212,6 +212,7 @@ describe('a replica that Apache Kafka has copied, and whose checkpoints say noth
     }
     for (const file of checkpointFiles) await writeCheckpoint(world, file);
     await writeCheckpoint(world, checkpointFiles[0]!, `orders 0 ${crashed ? 0n : segments.flat().at(-1)! + 1n}`);
+    disk.remove('/data/kafka-lite-format');
     if (crashed) disk.remove('/data/.kafka_cleanshutdown');
 
     const records = segments.flat().map((offset) => `${offset}:record ${offset}`);

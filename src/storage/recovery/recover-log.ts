@@ -76,8 +76,8 @@ async function inspectAndRepair(evidence: LogEvidence, { carryOut }: RecoveryOpt
       names = disk.list(directory);
     }
     const log = inspectLog({ ...evidence, names });
-    // A renamed segment has another base offset, so its indexes must be built again.
-    first = log.findings.filter(({ rename }) => rename);
+    // With other segments, the indexes must be built again.
+    first = log.findings.filter(({ rename, create }) => rename ?? create);
     if (first.length > 0) continue;
     await carryOut(log.findings);
     return log;

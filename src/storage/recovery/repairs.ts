@@ -47,6 +47,7 @@ export class Repairs {
       logger[level]({ finding: finding.kind, file: finding.path }, `${finding.detail}: ${means}`);
       if (action === 'set aside') await this.#setAside(owner, finding);
       if (action !== 'keep') await this.#remove(finding);
+      if (finding.create) await disk.replace(finding.create.path, finding.create.bytes);
       if (finding.rename) {
         disk.rename(finding.rename.from, finding.rename.to);
         await this.#syncParentOf(finding.rename.to);

@@ -51,7 +51,7 @@ export async function verifyDirectory({ disk: realDisk, clock, path, isCopy = fa
     isStrict: isMetadataTopic,
     isCopy,
   });
-  const { ending } = lastRun;
+  const { ending, followsKafka } = lastRun;
   const journal = await inspectJournal(disk, clock, path);
   const findings = [...lastRun.findings, ...journal.findings];
   const names = disk.list(path).filter((name) => parsePartitionDirectoryName(name) && disk.stat(`${path}/${name}`)?.kind === 'directory');
@@ -75,10 +75,11 @@ export async function verifyDirectory({ disk: realDisk, clock, path, isCopy = fa
       isStrict: isMetadataTopic(topic),
       now: clock.now(),
       ending,
+      followsKafka,
       recoveryPoint,
       logStart: logStarts?.get(name),
       hasCleanedOffset: cleanedOffsets?.has(name) ?? false,
-      isInJournal: (offset) => journal.contains({ topicId, partition }, offset),
+      isInJournal: (offset, upTo) => journal.contains({ topicId, partition }, offset, upTo),
       verified: (size) => {
         bytes += size;
         progress?.(bytes);

@@ -9,7 +9,7 @@ import type { DirectoryHealth } from '../disk/directory-health.ts';
 import type { DiskMonitor } from '../disk/disk-monitor.ts';
 import { syncPartitionMetadata } from '../disk/rewrite-file.ts';
 import { FailedWriteError, fsync, NoSpaceError } from '../format/errors.ts';
-import { deletedSuffix, freshSuffix, swapSuffix, truncatedSuffix } from '../format/file-names.ts';
+import { deletedSuffix, freshSuffix, logStartSuffix, segmentFileName, swapSuffix, truncatedSuffix } from '../format/file-names.ts';
 import { firstIndexWhere } from '../format/first-index.ts';
 import { type LogConfig, segmentMsOf } from '../format/log-config.ts';
 import { createPartitionMetadata } from '../format/partition-metadata.ts';
@@ -408,6 +408,7 @@ export class Segments {
     if (offset < this.#logStartOffset) this.#startOfOldSegments = this.logStartOffsetToSave;
     this.#setLogStart(offset, epoch);
     this.#savedLogStartOffset = offset;
+    this.#markLogStart(offset);
     this.#runOrGoOffline(() => this.#snapshots.remove(() => true));
     if (snapshot !== undefined) this.#snapshots.add(offset, snapshot);
   }
@@ -426,10 +427,12 @@ export class Segments {
     const offset = this.#logStartOffset;
     // A truncation may lower the log start offset during each wait.
     const limit = () => (offset < this.#logStartOffset ? offset : this.#logStartOffset);
+    if (this.#indexOf(offset) > 0 && !this.#isClosed) this.#markLogStart(offset);
     try {
       await save();
     } catch (error) {
       if (!(error instanceof NoSpaceError)) throw error;
+      await this.#syncDirectory();
       // Fsync after each deletion, so that a power failure leaves no gap between the remaining segments.
       while (this.#deleteSegmentsBelow(limit(), 1)) await this.#syncDirectory();
       await save();
@@ -567,6 +570,20 @@ export class Segments {
     this.#logStartOffset = offset;
     this.#logStartEpoch = Math.max(this.#logStartEpoch, epoch);
     this.#assertOrder();
+  }
+
+  /** Leaves evidence that no segment is missing below an offset. The checkpoints may be stale, or may not fit on the disk. */
+  #markLogStart(offset: bigint): void {
+    const { disk, health } = this.#host;
+    const path = `${this.#directory}/${segmentFileName(offset, logStartSuffix)}`;
+    try {
+      const old = disk.list(this.#directory).find((name) => name.endsWith(logStartSuffix));
+      if (old === undefined) disk.open(path, 'create').close();
+      else if (!path.endsWith(old)) disk.rename(`${this.#directory}/${old}`, path);
+    } catch (error) {
+      // Do not throw. On a full disk, the segments must go even without this file.
+      health.handleDiskError(error, path);
+    }
   }
 
   #assertOrder(): void {
