@@ -1,17 +1,18 @@
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { commitAsNonMember, describeTopics, listReachableGroups } from '#client';
 import { executeRecoveries, planRecoveries } from '#client/recover/index.ts';
 import { ObjectStoreError } from '#platform';
 import { batchesIn, RecordBatch } from '#protocol';
-import { batchOf } from '#storage/testing.ts';
+import { batchOf, contentOf } from '#storage/testing.ts';
+import { writeFile } from '../data-files.ts';
 import { scenario } from './scenario.ts';
 import type { ScenarioCluster } from './scenario-cluster.ts';
 
 const three = { brokers: 3, seeds: 1 };
 const withBucket = { brokers: 1, seeds: 1, bucket: {}, properties: { 'bucket.upload.interval.ms': '400' } };
 const troubleOf = (cluster: ScenarioCluster, name: string) => String(cluster.cluster.broker(name)!.status.health().trouble);
-const logOn = (cluster: ScenarioCluster, name: string) =>
-  cluster.cluster.broker(name)!.telemetry.services.logDirectory.partition('orders', 0)!;
+const logOn = (cluster: ScenarioCluster, name: string, topic = 'orders') =>
+  cluster.cluster.broker(name)!.telemetry.services.logDirectory.partition(topic, 0)!;
 const isRepaired = (cluster: ScenarioCluster) => cluster.names.every((name) => !troubleOf(cluster, name).includes('damaged'));
 
 /** Writes each character as a batch, and waits until the log files have them. */
@@ -217,3 +218,172 @@ scenario(
     expect(await cluster.waitFor(listReachableGroups(client()))).toHaveLength(2);
   },
 );
+
+/** Writes the segments ab, cd, ef and gh. The topic is compacted, but its cleaner never runs, because it would remove records without keys. */
+async function createCompactedTopic(cluster: ScenarioCluster): Promise<void> {
+  await cluster.createTopic('orders');
+  for (const values of ['ab', 'cd', 'ef', 'gh']) {
+    for (const name of cluster.names) if (values !== 'ab') logOn(cluster, name).roll();
+    await write(cluster, values);
+  }
+  const configs = { 'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio': '1' };
+  await cluster.alterConfigs([{ type: 'topic', name: 'orders', configs }]);
+  await cluster.runForMs(1500);
+}
+
+/** Kills a broker, and removes, empties or halves a segment. The journal must not bring it back. */
+function loseSegment(cluster: ScenarioCluster, name: string, index: number, loss: 'removed' | 'emptied' | 'shortened', topic = 'orders') {
+  const { location, size } = logOn(cluster, name, topic).segments.list[index]!;
+  cluster.crash(name);
+  const { disk } = cluster.world.node(name);
+  for (const { path } of disk.files()) if (path.includes('/journal.')) disk.remove(path);
+  if (loss === 'removed') disk.remove(location);
+  else writeFile(disk, location, Buffer.from(disk.contentOf(location)).subarray(0, loss === 'emptied' ? 0 : size / 2));
+  cluster.cluster.damagedReplicas.add(`${name}:${topic}-0`);
+}
+
+for (const loss of ['removed', 'emptied', 'shortened'] as const) {
+  scenario(`a new disk gets all records from a leader whose segment of a compacted topic was ${loss} (S14)`, three, async (cluster) => {
+    await createCompactedTopic(cluster);
+
+    cluster.crash('broker-3');
+    await cluster.waitUntil(() => cluster.partitionImage('orders').isr.length === 2);
+
+    // An intact replica would become the leader.
+    loseSegment(cluster, 'broker-1', 0, loss);
+    loseSegment(cluster, 'broker-2', 1, loss);
+    cluster.cluster.replaceDisk('broker-3');
+    for (const name of cluster.names) cluster.start(name);
+    await cluster.waitUntilReady();
+
+    expect(await readValues(cluster)).toBe('abcdefgh');
+    await cluster.waitUntil(() => isRepaired(cluster) && cluster.partitionImage('orders').isr.length === 3);
+    for (const name of cluster.names) expect(await cluster.waitFor(contentOf(logOn(cluster, name))), name).toHaveLength(8);
+  });
+}
+
+scenario('a follower that lacks a large segment copies the log from its intact leader', three, async (cluster) => {
+  await cluster.createTopic('orders');
+  const leader = cluster.leaderOf('orders');
+  for (let count = 0; count < 36; count++) await cluster.produce('orders', `${count}`.padEnd(1_000_000));
+  for (const name of cluster.names) logOn(cluster, name).roll();
+  await write(cluster, 'a');
+  const follower = cluster.followersOf('orders')[0]!;
+
+  loseSegment(cluster, follower, 0, 'emptied');
+  cluster.start(follower);
+  await cluster.waitUntilReady();
+
+  const { logDirectory } = cluster.cluster.broker(follower)!.telemetry.services;
+  await cluster.waitUntil(() => logDirectory.setAside.items.length === 1 && logOn(cluster, follower)?.logEndOffset === 37n);
+  expect(logOn(cluster, follower).segments.size).toBe(logOn(cluster, leader).segments.size);
+});
+
+const single = { brokers: 1, seeds: 1, cannotRecover: true };
+
+scenario('a single broker reports its removed first segment, and topic recover gives it up', single, async (cluster) => {
+  await createCompactedTopic(cluster);
+  loseSegment(cluster, 'broker-1', 0, 'removed');
+  cluster.start('broker-1');
+  await cluster.waitUntilReady();
+
+  await cluster.waitUntil(() => /no replica or bucket has offsets 0 to 1.*"topic recover"/.test(troubleOf(cluster, 'broker-1')));
+  expect(await recover(cluster)).toMatchObject({ plans: [{ canGiveUp: true }], failures: [] });
+
+  expect(await cluster.waitFor(contentOf(logOn(cluster, 'broker-1')))).toHaveLength(6);
+});
+
+for (const [index, loss] of (['removed', 'emptied'] as const).entries()) {
+  const properties = { ...withBucket.properties, 'offsets.topic.num.partitions': '1' };
+  scenario(`a group coordinator loads all groups after a segment was ${loss}`, { ...withBucket, properties }, async (cluster) => {
+    await cluster.createTopic('orders');
+    const client = () => cluster.cluster.broker('broker-1')!.cluster;
+    const commit = (group: string) => cluster.waitFor(commitAsNonMember(client(), group, [{ topic: 'orders', partition: 0, offset: 7n }]));
+    for (const group of ['billing', 'audit', 'search']) {
+      await commit(group);
+      logOn(cluster, 'broker-1', '__consumer_offsets').roll();
+    }
+    await cluster.runForMs(1500);
+
+    loseSegment(cluster, 'broker-1', index, loss, '__consumer_offsets');
+    cluster.start('broker-1');
+    await cluster.waitUntilReady();
+    await commit('search');
+
+    expect(await cluster.waitFor(listReachableGroups(client()))).toHaveLength(3);
+  });
+}
+
+/** Waits until all reports name an obstacle, and checks that they advise no loss. @returns the plan of `topic recover` */
+async function expectObstacle(cluster: ScenarioCluster, name: string, cause: string) {
+  await cluster.waitUntil(
+    () => troubleOf(cluster, name).includes(cause),
+    () => troubleOf(cluster, name),
+  );
+  expect(troubleOf(cluster, name)).not.toContain('topic recover');
+  const client = cluster.cluster.broker(name)!.cluster;
+  const [plan] = await cluster.waitFor(describeTopics(client, ['orders']).then((topics) => planRecoveries(client, topics)));
+  expect(plan).toMatchObject({ obstacles: [expect.stringContaining(cause)] });
+  return plan;
+}
+
+scenario('a damaged leader names the broker that is down, and advises no loss', three, async (cluster) => {
+  await cluster.createTopic('orders', { replicationFactor: 2, configs: { 'min.insync.replicas': '1' } });
+  await write(cluster, 'abc');
+  const [leader, follower] = [cluster.leaderOf('orders'), cluster.followersOf('orders')[0]!];
+  cluster.crash(follower);
+  await write(cluster, 'd');
+  const { location } = logOn(cluster, leader).segments.active;
+  cluster.crash(leader);
+  cluster.world.node(leader).disk.flipBit(location, 18);
+  cluster.cluster.damagedReplicas.add(`${leader}:orders-0`);
+  cluster.start(leader);
+  await cluster.runForMs(5000);
+
+  await expectObstacle(cluster, leader, `broker ${follower.at(-1)} may have offsets 0 to 0, but is down`);
+
+  cluster.start(follower);
+  expect(await readValues(cluster)).toBe('abcd');
+});
+
+scenario("a broker says why it cannot use the bucket's copy", { ...withBucket, cannotRecover: true }, async (cluster) => {
+  await createCompactedTopic(cluster);
+  await cluster.waitFor(logOn(cluster, 'broker-1').compaction.saveTombstonePurge(6n));
+
+  loseSegment(cluster, 'broker-1', 1, 'emptied');
+  cluster.start('broker-1');
+  await cluster.waitUntilReady();
+
+  await expectObstacle(cluster, 'broker-1', 'the bucket has a copy of offsets 2 to 3, but tombstones or transaction markers were purged');
+});
+
+for (const { limit, cause, attempts } of [
+  { limit: 'free space', cause: 'MB of free space to rewrite', attempts: 0 },
+  { limit: 'quota', cause: 'is full', attempts: 1 },
+]) {
+  scenario(`a broker without the ${limit} for a repair says so, and does not keep filling its disk`, withBucket, async (cluster) => {
+    await createCompactedTopic(cluster);
+    loseSegment(cluster, 'broker-1', 1, 'emptied');
+    const get = cluster.store.get.bind(cluster.store);
+    cluster.store.get = (name, range) =>
+      name.startsWith('packs/') ? Promise.reject(new ObjectStoreError('unavailable', 'down')) : get(name, range);
+    cluster.start('broker-1');
+    await cluster.waitUntilReady();
+    const { monitor } = cluster.cluster.broker('broker-1')!.telemetry.services.logDirectory;
+    const { disk } = cluster.world.node('broker-1');
+    const room = vi.spyOn(monitor, 'hasSpaceFor');
+    const filled = vi.spyOn(monitor, 'reportDiskFull');
+    if (limit === 'free space') room.mockReturnValue(false);
+    disk.failNext('write', 'ENOSPC', { path: '.cleaned', times: 100 });
+    cluster.store.get = get;
+
+    expect(await expectObstacle(cluster, 'broker-1', cause)).toMatchObject({ canGiveUp: false });
+    await cluster.runForMs(15_000);
+    expect(filled).toHaveBeenCalledTimes(attempts);
+
+    room.mockRestore();
+    disk.clearFailures();
+    await cluster.runForMs(15_000);
+    expect(await readValues(cluster)).toBe('abcdefgh');
+  });
+}

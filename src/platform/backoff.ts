@@ -21,6 +21,8 @@ export const backoffs = {
   storage: { initialMs: 500, maxMs: 500 },
   /** Something that takes seconds to change, such as an identity provider or the voters of the quorum. */
   external: { initialMs: 1_000, maxMs: 5_000 },
+  /** A large write that has filled the disk, although it seemed to have room. Each attempt stops the producers for a while. */
+  filledDisk: { initialMs: 30_000, maxMs: 1_800_000 },
 } as const satisfies Record<string, BackoffPolicy>;
 
 /** The delay before the next attempt. @param earlierFailures failures in a row before this one. Omit it to retry at a fixed interval */

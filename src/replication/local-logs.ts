@@ -115,13 +115,14 @@ export class LocalLogs {
 
   /**
    * Marks a log with missing offsets as corrupt if another broker leads the partition, so that this replica copies the leader's log. Until
-   * then, the log stays usable, because it may be the only copy of its other records.
+   * then, the log stays usable, because it may be the only copy of its other records. `RangeRepairs` handles the gaps that are damaged ranges.
    */
   repairMissingOffsets(topic: TopicImage, { partition, leader }: PartitionImage): void {
     const { logDirectory, nodeId } = this.#options;
     const log = leader === nodeId || leader === -1 ? undefined : logDirectory.partition(topic.name, partition);
     const missing = log?.topicId === topic.id && log.failure === undefined && logDirectory.findMissingOffsets(log);
-    if (missing) log.markCorrupt(new CorruptLogError(log.directory, `${missing}: copying the log from broker ${leader}`));
+    if (missing && !log.segments.list.some(({ damage }) => damage.missing))
+      log.markCorrupt(new CorruptLogError(log.directory, `${missing}: copying the log from broker ${leader}`));
   }
 
   hasMissingOffsets(topic: string, partition: number): boolean {

@@ -9,6 +9,7 @@ import {
   describeOffsets,
   findUncovered,
   type LogDirectory,
+  NoSpaceError,
   type OffsetRange,
   type PartitionLog,
   type Patch,
@@ -47,12 +48,35 @@ export interface RangeRepairsOptions {
   readonly image: () => MetadataImage | undefined;
 }
 
+/** What to do about each kind of obstacle, the most relevant first. Only the last one may suggest a loss. */
+const remedies = {
+  filledDisk: 'Free some space, or raise the quota of the data directory',
+  failed: 'Fix that: the broker keeps retrying',
+  unreadable: 'Fix that: the broker keeps retrying',
+  down: 'Start it. If its disk is lost, start it with a new data directory',
+  pending: 'Wait a few seconds',
+  refused: 'See "A corrupt partition" in docs/operating/lost-disks.md',
+  noCopy: 'Restore the segment file, or give up these offsets with "topic recover"',
+};
+
+/** Why a damaged range is not repaired yet. */
+interface Obstacle {
+  readonly kind: keyof typeof remedies;
+  readonly cause: string;
+}
+
+const pending: Obstacle = { kind: 'pending', cause: 'the broker is looking for a copy' };
+
+function mostRelevant(obstacles: readonly Obstacle[]): Obstacle | undefined {
+  return Object.keys(remedies).flatMap((kind) => obstacles.filter((obstacle) => obstacle.kind === kind))[0];
+}
+
 /** What the sources have of a damaged range. */
 interface Search {
   readonly patches: Patch[];
   bytes: number;
-  /** Why a live source has not said what it has. */
-  unknown?: string;
+  /** The sources that have not said what they have, or whose copy was refused. */
+  readonly obstacles: Obstacle[];
   /** An eligible replica without known damage whose log cannot patch this one, but can replace it. */
   replacement?: number;
 }
@@ -61,7 +85,7 @@ interface Search {
 export class RangeRepairs {
   readonly #options: RangeRepairsOptions;
   readonly #work = new Semaphore(1);
-  readonly #retries = new WeakMap<DamagedRange, { readonly backoff: Backoff; readonly at: number }>();
+  readonly #retries = new WeakMap<DamagedRange, { readonly backoff: Backoff; readonly at: number; readonly obstacle: Obstacle }>();
   readonly #warnings: LogLimiter;
   #isRunning = false;
 
@@ -72,11 +96,22 @@ export class RangeRepairs {
 
   /** Names the damaged ranges; undefined if there are none. */
   describe(): string | undefined {
-    const ranges = this.#options.logDirectory.damagedLogs.all.flatMap(({ name, segments }) =>
-      segments.damagedRanges.map((range) => `${describeOffsets(range)} of ${name}`),
+    const ranges = this.list();
+    const obstacle = mostRelevant(ranges);
+    const names = ranges.map((range) => `${describeOffsets(range)} of ${range.partition}`);
+    return obstacle && `${listFirst(names, 3)} are damaged, and not repaired yet: ${obstacle.cause}. ${remedies[obstacle.kind]}`;
+  }
+
+  /** The damaged ranges with their obstacles, as DescribeLogDirs returns them. */
+  list() {
+    return this.#options.logDirectory.damagedLogs.all.flatMap(({ name: partition, segments }) =>
+      segments.damagedRanges.map((range) => {
+        const { startOffset, endOffset, undecidedFrom: undecidedOffset = startOffset } = range;
+        const { kind, cause } = this.#retries.get(range)?.obstacle ?? pending;
+        const canGiveUp = kind !== 'filledDisk' && kind !== 'failed' && kind !== 'unreadable';
+        return { partition, startOffset, endOffset, undecidedOffset, kind, cause, remedy: remedies[kind], canGiveUp };
+      }),
     );
-    if (ranges.length === 0) return undefined;
-    return `${listFirst(ranges, 3)} are damaged, and not repaired yet. Start all brokers. If no copy is left, run "topic recover"`;
   }
 
   /** Tries the repairs whose backoff has ended. Call it periodically. */
@@ -123,10 +158,11 @@ export class RangeRepairs {
       logDirectory.damagedLogs.checkAgain(log);
       const range = log.segments.damagedRanges.find(({ startOffset }) => startOffset === request.startOffset);
       if (range?.endOffset !== request.endOffset) throw changed();
-      const { patches, unknown, replacement } = await this.#search(log, range);
+      const { patches, obstacles, replacement } = await this.#search(log, range);
       if (patches.length > 0) await this.#apply(log, [range], patches);
       if (patches.length > 0 || replacement !== undefined) throw changed();
-      if (unknown !== undefined) throw new KafkaError('REPLICA_NOT_AVAILABLE', unknown);
+      const unreadable = obstacles.find(({ kind }) => kind === 'unreadable');
+      if (unreadable !== undefined) throw new KafkaError('REPLICA_NOT_AVAILABLE', unreadable.cause);
       replica.checkLeader(request.leaderEpoch);
       await logDirectory.damagedLogs.giveUp(log, range);
       logger.warn({ partition: log.name }, `an operator has given up the damaged ${describeOffsets(range)}: their records are lost`);
@@ -140,26 +176,28 @@ export class RangeRepairs {
     for (const { damage } of log.segments.list) {
       const isDue = damage.all.some((range) => (this.#retries.get(range)?.at ?? 0) <= clock.monotonic());
       if (!isDue || this.#imageOf(log) === undefined) continue;
-      let problem: string | undefined;
+      let obstacle = pending;
       try {
         logDirectory.damagedLogs.checkAgain(log);
-        if (damage.all.length > 0) problem = await this.#repairSegment(log, damage.all);
+        if (damage.all.length > 0) obstacle = (await this.#repairSegment(log, damage.all)) ?? pending;
       } catch (error) {
         if (!(error instanceof KafkaError)) throw error;
-        problem = error.message;
+        obstacle = { kind: error instanceof NoSpaceError ? 'filledDisk' : 'failed', cause: error.message };
       }
-      if (problem !== undefined && this.#warnings.admit(log.name))
-        logger.warn({ partition: log.name }, `could not repair damaged offsets, still retrying: ${problem}`);
+      if (obstacle !== pending && this.#warnings.admit(`${log.name} ${obstacle.kind}`))
+        logger.warn({ partition: log.name }, `could not repair damaged offsets: ${obstacle.cause}. ${remedies[obstacle.kind]}`);
       for (const range of damage.all) {
-        const backoff = this.#retries.get(range)?.backoff ?? new Backoff(backoffs.external);
-        this.#retries.set(range, { backoff, at: clock.monotonic() + backoff.nextDelayMs() });
+        const last = this.#retries.get(range);
+        const policy = obstacle.kind === 'filledDisk' ? backoffs.filledDisk : backoffs.external;
+        const backoff = last?.obstacle.kind === obstacle.kind ? last.backoff : new Backoff(policy);
+        this.#retries.set(range, { backoff, at: clock.monotonic() + backoff.nextDelayMs(), obstacle });
       }
     }
     if (isOpen) log.producers.stopWaitingForRepair();
   }
 
   /** @returns why nothing was repaired */
-  async #repairSegment(log: PartitionLog, ranges: readonly DamagedRange[]): Promise<string | undefined> {
+  async #repairSegment(log: PartitionLog, ranges: readonly DamagedRange[]): Promise<Obstacle | undefined> {
     const first = ranges[0]!;
     if (first.endOffset <= log.logStartOffset) {
       // These records were deleted, so nothing is lost.
@@ -174,9 +212,10 @@ export class RangeRepairs {
       await this.#apply(log, ranges, patches);
       return undefined;
     }
-    const { replacement, unknown } = searches[0]!;
+    const replacement = searches.find((search) => search.replacement !== undefined)?.replacement;
+    const cause = `no replica or bucket has ${describeOffsets(first)}`;
     if (replacement === undefined || !this.#canReplace(log, replacement) || !log.segments.damagedRanges.includes(first))
-      return unknown ?? `no live replica or bucket has ${describeOffsets(first)}. If no other broker can return, run "topic recover"`;
+      return mostRelevant(searches.flatMap(({ obstacles }) => obstacles)) ?? { kind: 'noCopy', cause };
     log.markCorrupt(new CorruptLogError(log.directory, `${first.fault}. No copy fits into this log: copying the whole log again`));
     return undefined;
   }
@@ -192,28 +231,34 @@ export class RangeRepairs {
   async #search(log: PartitionLog, range: DamagedRange): Promise<Search> {
     const { nodeId, copies, image } = this.#options;
     const { topicId, partition, epochs, compaction } = log;
-    const search: Search = { patches: [], bytes: 0 };
+    const search: Search = { patches: [], bytes: 0, obstacles: [] };
     const state = this.#imageOf(log);
     if (copies === undefined || state === undefined) return search;
     const replica = this.#options.partitions.replica(log.topic, partition)!;
     // A leader commits all its records. Its high watermark cannot show that while the damage stops its followers.
     const isCommitted = range.endOffset <= log.highWatermark || state.leader === nodeId;
+    if (!isCommitted) search.obstacles.push(pending);
     const missing = () => (search.bytes < maxPatchBytes ? findUncovered(range, search.patches) : []);
-    const accept = (copy: Copy) => {
+    const accept = (source: string, copy: Copy) => {
       const local = { epochs, hasGaps: compaction.hasGaps, purgedOffset: log.purgedTombstones.endOffset };
       const parts =
         search.patches.length === 0 ? [range] : missing().map((part) => ({ ...part, head: undefined, originalBytes: undefined }));
-      const patches = parts.flatMap((part) => verifyCopy(copy, part, local) ?? []);
+      const verdicts = parts.flatMap((part) => verifyCopy(copy, part, local) ?? []);
+      const patches = verdicts.filter((verdict) => typeof verdict !== 'string');
+      const refusal = verdicts.find((verdict) => typeof verdict === 'string');
+      if (refusal) search.obstacles.push({ kind: 'refused', cause: `${source} has a copy of ${describeOffsets(range)}, but ${refusal}` });
       search.patches.push(...patches);
       if (patches.length > 0) search.bytes += copy.records.length;
       return patches.length > 0;
     };
+    // Missing segments would take many rewrites, and may not fit into one segment. A follower copies the log instead.
+    const isTooLarge = () => range.from === range.to && search.bytes >= maxPatchBytes && state.leader !== nodeId;
     const askReplica = async (brokerId: number) => {
       for (let { startOffset, endOffset } of missing()) {
         while (startOffset < endOffset && missing().length > 0) {
           const copy = await copies.readReplica(brokerId, { topicId, partition, startOffset, endOffset, isCommitted });
           const isFound = copy.endOffset > startOffset;
-          const needsWholeLog = isFound && !accept(copy);
+          const needsWholeLog = isFound && (!accept(`broker ${brokerId}`, copy) || isTooLarge());
           const hasCommitted = copy.intactEndOffset >= (state.leader === nodeId ? replica.maxCommittedOffset : 0n);
           if (needsWholeLog && hasCommitted && this.#canReplace(log, brokerId)) search.replacement = brokerId;
           startOffset = isFound ? copy.endOffset : endOffset;
@@ -223,21 +268,22 @@ export class RangeRepairs {
     const askBucket = async () => {
       for await (const copy of copies.readBucket({ topicId, partition, ...missing()[0]!, endOffset: range.endOffset })) {
         // Another replica may have purged tombstones before it was uploaded.
-        accept({ ...copy, purgedOffset: state.replicas.length > 1 ? copy.endOffset : 0n });
+        accept('the bucket', { ...copy, purgedOffset: state.replicas.length > 1 ? copy.endOffset : 0n });
         if (missing().length === 0) return;
       }
     };
-    const noteFailureOf = (source: string) => (error: unknown) => {
+    const noteFailureOf = (source: string, kind: 'unreadable' | 'down') => (error: unknown) => {
       ignoreError(error);
-      search.unknown ??= `${source} may have ${describeOffsets(range)}, but cannot be read: ${(error as Error).message}`;
+      const problem = kind === 'down' ? 'is down' : `cannot be read: ${(error as Error).message}`;
+      search.obstacles.push({ kind, cause: `${source} may have ${describeOffsets(range)}, but ${problem}` });
     };
-    for (const id of state.replicas.filter((each) => each !== nodeId)) {
+    for (const id of new Set([state.leader, ...state.replicas].filter((each) => each !== nodeId && each !== -1))) {
       // Ask a fenced broker too, because it may only have a full disk.
       const isLive = image()?.brokers.get(id)?.fenced === false;
-      await askReplica(id).catch(isLive ? noteFailureOf(`broker ${id}`) : ignoreError);
+      await askReplica(id).catch(noteFailureOf(`broker ${id}`, isLive ? 'unreadable' : 'down'));
     }
-    if (missing().length > 0) await askBucket().catch(noteFailureOf('the bucket'));
-    return search;
+    if (missing().length > 0) await askBucket().catch(noteFailureOf('the bucket', 'unreadable'));
+    return isTooLarge() && search.replacement !== undefined ? { ...search, patches: [] } : search;
   }
 
   /** Whether a broker has all committed records, so that the partition has a leader without this log. */

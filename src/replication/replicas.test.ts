@@ -207,7 +207,7 @@ describe('corrupt replica logs (S3)', () => {
     expect(peers.assigned).toEqual([lostDirectory, own]);
   });
 
-  test('a log with a missing segment leads as it is, and is replaced when another broker leads', async () => {
+  test('a log with a gap before its last batch leads as it is, and is replaced when another broker leads', async () => {
     const host = await Host.start();
     const log = await host.finish(host.directory.createPartition('orders', 0, ordersId));
     for (const text of ['a', 'b', 'c']) {
@@ -215,7 +215,7 @@ describe('corrupt replica logs (S3)', () => {
       log.append(batchOf([text]), { leaderEpoch: 0, origin: 'client' });
     }
     await host.finish(host.directory.close());
-    host.disk.remove('/data/orders-0/00000000000000000001.log');
+    host.disk.append('/data/orders-0/00000000000000000002.log', batchOf(['d'], { baseOffset: 4n, leaderEpoch: 0 }));
     await host.openDirectory();
     const { metadata, manager, peers } = startReplicaManager(host);
     const commit = async (...records: Parameters<typeof metadata.commit>) => {
@@ -225,13 +225,13 @@ describe('corrupt replica logs (S3)', () => {
     };
 
     await commit(...replicatedTopicRecords('orders', ordersId, [nodeId, 2], { directories: [own, otherDirectories[0]!] }));
-    expect([manager.partitions.leader('orders', 0).log.logEndOffset, peers.assigned]).toEqual([3n, []]);
+    expect([manager.partitions.leader('orders', 0).log.logEndOffset, peers.assigned]).toEqual([5n, []]);
     await commit(partitionChangeRecord(ordersId, { leader: 2 }));
     expect(peers.assigned).toEqual([lostDirectory]);
     await commit(partitionChangeRecord(ordersId, { directories: [lostDirectory, otherDirectories[0]!], isr: [2] }));
 
     expect(manager.partitions.replica('orders', 0)!.log.logEndOffset).toBe(0n);
-    expect(host.directory.setAside.items).toMatchObject([{ reason: expect.stringContaining('offsets 1 to 1 are missing') }]);
+    expect(host.directory.setAside.items).toMatchObject([{ reason: expect.stringContaining('offsets 3 to 3 are missing') }]);
   });
 
   test('the corrupt log of the only replica is never replaced with an empty log', async () => {

@@ -3,7 +3,7 @@ import type { ResponseInput } from '#protocol';
 import { type DescribeLogDirsRequest, describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
 import type { LocalPartitions, Partition } from '#replication';
 import { handler } from '../requests/handler.ts';
-import type { AdminDependencies } from '../services.ts';
+import type { Uses } from '../services.ts';
 
 type TopicResponse = ResponseInput<typeof describeLogDirs>['results'][number]['topics'][number];
 
@@ -20,7 +20,8 @@ export const handleDescribeLogDirs = handler(
       results: apiVersion >= 3 || errorCode === 'CLUSTER_AUTHORIZATION_FAILED' ? [] : [{ errorCode, logDir: '', topics: [] }],
     }),
   },
-  (request, _context, { nodeId, image, logDirectory, partitions }: AdminDependencies): ResponseInput<typeof describeLogDirs> => {
+  (request, _context, services: Uses<'partitions' | 'logDirectory' | 'replicaManager'>): ResponseInput<typeof describeLogDirs> => {
+    const { nodeId, image, logDirectory, partitions, replicaManager } = services;
     // Return the result of the last disk check. A new check would block the event loop if the disk hangs.
     const { totalBytes, freeBytes } = logDirectory.monitor.status;
     const isOffline = logDirectory.state === 'offline';
@@ -39,14 +40,7 @@ export const handleDescribeLogDirs = handler(
           topics: [...topics.values()],
           totalBytes: BigInt(isOffline ? -1 : (totalBytes ?? -1)),
           usableBytes: BigInt(isOffline ? -1 : (freeBytes ?? -1)),
-          damagedRanges: logDirectory.damagedLogs.all.flatMap(({ name: partition, segments }) =>
-            segments.damagedRanges.map(({ startOffset, endOffset, undecidedFrom }) => ({
-              partition,
-              startOffset,
-              endOffset,
-              undecidedOffset: undecidedFrom ?? startOffset,
-            })),
-          ),
+          damagedRanges: replicaManager.repairs.list(),
           isCordoned: logDirectory.monitor.rejectsRecords,
           hasSlowDisk: image().brokers.get(nodeId)?.hasSlowDisk ?? false,
           setAside: logDirectory.setAside.items.map((item) => ({ ...item, bytes: BigInt(item.bytes), timeMs: BigInt(item.timeMs) })),

@@ -60,7 +60,8 @@ export async function topicRecover(topic: string | undefined, flags: TopicRecove
       printNotice('No offline partitions. No leader has found damaged offsets since its start. To check a topic, consume it first.');
     else if (failures !== undefined) reportOutcome(plans, failures, flags);
     else if (plans.some(isElectable)) printNotice(`Dry run, nothing changed. To accept the loss and elect, add --execute --plan=${planId}`);
-    else if (plans.some(isDamagePlan)) printNotice(`Dry run, nothing changed. To accept the loss, add --execute --plan=${planId}`);
+    else if (plans.some((plan) => isDamagePlan(plan) && plan.canGiveUp))
+      printNotice(`Dry run, nothing changed. To accept the loss, add --execute --plan=${planId}`);
   };
   await withCluster(flags, run, { usesPrivateApis: true });
   return exitCodes.ok;
@@ -85,7 +86,7 @@ async function selectPartitions(cluster: Cluster, topic: string | undefined, ind
 /** A hash of all that the operator's decision depends on. */
 function idOf(plans: readonly Recovery[]): string {
   const facts = plans.map((plan) => {
-    if (isDamagePlan(plan)) return plan;
+    if (isDamagePlan(plan)) return [plan.partition, plan.leader, plan.damagedRanges, plan.downBrokers];
     const { election } = plan;
     const { topicId, partition, leaderEpoch, eligible, replicas } = plan.partition;
     return [
@@ -119,9 +120,10 @@ function planAsJson(plan: Recovery, failures: Failures | undefined): object {
       leader,
       downBrokers,
       damagedRanges,
+      obstacles,
     } = plan;
     const loss = { damagedRanges, tail: null, unconfirmed: null };
-    return { topic, partition, leader, downBrokers, loss, givenUp: failures !== undefined && !failures.has(plan) };
+    return { topic, partition, leader, downBrokers, obstacles, loss, givenUp: failures !== undefined && !failures.has(plan) };
   }
   const { partition, election } = plan;
   return {

@@ -62,16 +62,16 @@ export function planAsText(plan: Plan): string {
   return `${nameOf(partition)} has no leader: ${explainOutage(partition)}.\n${table}${lines.map((line) => `  ${escapeControlCharacters(line)}\n`).join('')}`;
 }
 
-export function damageAsText({ partition, leader, damagedRanges, downBrokers }: DamagePlan): string {
+export function damageAsText({ partition, leader, damagedRanges, downBrokers, obstacles, canGiveUp }: DamagePlan): string {
   const lines = downBrokers.map((broker) => `Possibly without loss: ${remedies.down(broker)}.`);
-  for (const range of damagedRanges) {
+  for (const range of canGiveUp ? damagedRanges : []) {
     lines.push(explainDamage(range));
     if (range.undecidedOffset < range.startOffset)
       lines.push(
         `Warning: transactions that may have ended there are aborted, even committed ones. read_committed consumers lose their records in ${formatOffsets({ startOffset: range.undecidedOffset, endOffset: range.startOffset })}.`,
       );
   }
-  const title = `${nameOf(partition)} is damaged on its leader, broker ${leader}, which has found no copy so far.`;
+  const title = `${nameOf(partition)} is damaged on its leader, broker ${leader}: ${escapeControlCharacters(obstacles.join('; '))}.`;
   return `${title}\n${lines.map((line) => `  ${line}\n`).join('')}`;
 }
 

@@ -16,7 +16,7 @@ export interface DirectoryStatus {
   readonly freeBytes: number | undefined;
   readonly totalBytes: number | undefined;
   readonly setAside?: readonly ListedItem[];
-  readonly damagedRanges?: readonly (OffsetRange & { readonly partition: string })[];
+  readonly damagedRanges?: readonly (OffsetRange & Readonly<Record<'partition' | 'cause' | 'remedy', string>>)[];
 }
 
 type ListedItem = Omit<SetAsideItem, 'partition'>;
@@ -37,12 +37,12 @@ export function directoryFindings(directories: readonly DirectoryStatus[]): Find
 
 function damageFindings({ broker, damagedRanges = [] }: DirectoryStatus): Finding[] {
   return Array.from(
-    Map.groupBy(damagedRanges, ({ partition }) => partition),
-    ([partition, ranges]) => ({
+    Map.groupBy(damagedRanges, ({ partition, cause }) => `${partition} cannot be read: ${cause}`),
+    ([problem, ranges]) => ({
       what: `Damage on broker ${broker}`,
       level: 'fail',
-      seen: `offsets ${ranges.map(({ startOffset, endOffset }) => `${startOffset} to ${endOffset - 1n}`).join(', ')} of ${partition} cannot be read`,
-      advice: 'Start all brokers, so that this one finds a copy. If no copy is left: kafka-lite-cluster topic recover',
+      seen: `offsets ${ranges.map(({ startOffset, endOffset }) => `${startOffset} to ${endOffset - 1n}`).join(', ')} of ${problem}`,
+      advice: `${ranges[0]!.remedy.replace('"topic recover"', '`kafka-lite-cluster topic recover`')}.`,
     }),
   );
 }

@@ -14,6 +14,10 @@ export interface DamagePlan {
   readonly damagedRanges: readonly (OffsetRange & { readonly undecidedOffset: bigint })[];
   /** The replicas that are down. They may have intact copies. */
   readonly downBrokers: readonly number[];
+  /** Why the leader has not repaired the ranges. */
+  readonly obstacles: readonly string[];
+  /** False if the leader has found a copy, or waits for a live source. It then refuses to give up the ranges. */
+  readonly canGiveUp: boolean;
   readonly election?: undefined;
 }
 
@@ -24,13 +28,16 @@ export async function inspectDamagedPartitions(cluster: Cluster, topics: readonl
   const byLeader = new Map(await Promise.all(Array.from(leaders, async (id) => [id, await readDamagedRanges(cluster, id)] as const)));
   return topics.flatMap(({ name: topic, id: topicId, partitions }) =>
     partitions.flatMap(({ partition, leader, leaderEpoch, replicas }) => {
-      const damagedRanges = (byLeader.get(leader) ?? [])
-        .filter((range) => range.partition === `${topic}-${partition}`)
-        .map(({ startOffset, endOffset, undecidedOffset }) => ({ startOffset, endOffset, undecidedOffset }));
-      const downBrokers = replicas.filter((id) => !brokers.has(id));
-      return damagedRanges.length === 0
-        ? []
-        : { partition: { topic, topicId, partition, leaderEpoch }, leader, damagedRanges, downBrokers };
+      const found = (byLeader.get(leader) ?? []).filter((range) => range.partition === `${topic}-${partition}`);
+      if (found.length === 0) return [];
+      return {
+        partition: { topic, topicId, partition, leaderEpoch },
+        leader,
+        damagedRanges: found.map(({ startOffset, endOffset, undecidedOffset }) => ({ startOffset, endOffset, undecidedOffset })),
+        downBrokers: replicas.filter((id) => !brokers.has(id)),
+        obstacles: [...new Set(found.map(({ cause, remedy, canGiveUp }) => (canGiveUp ? cause : `${cause}. ${remedy}`)))],
+        canGiveUp: found.every(({ canGiveUp }) => canGiveUp),
+      };
     }),
   );
 }

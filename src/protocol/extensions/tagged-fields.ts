@@ -115,13 +115,16 @@ export const fetchPartitionExtensions = {
   hasBucketFailed: bool({ versions: '12+', tag: 10_005, default: false, ignorable: true }),
 };
 
+/** Why a range is not repaired, and what to do. `canGiveUp` is false if the broker has found a copy, or waits for a live source. */
+const obstacle = () => ({ cause: string(), remedy: string(), canGiveUp: bool() });
+
 /** Fields of a directory in a DescribeLogDirs response. */
 export const describeLogDirsResultExtensions = {
   /** The `-stray` directories with bytes that the broker could not use, oldest first. */
   setAside: array({ path: string(), bytes: int64(), timeMs: int64(), reason: string() }, { versions: '2+', tag: 10_000, ignorable: true }),
   /** Offsets that are not repaired yet. `endOffset` is exclusive. The outcome of transactions from `undecidedOffset` up to them is unknown. */
   damagedRanges: array(
-    { partition: string(), startOffset: int64(), endOffset: int64(), undecidedOffset: int64() },
+    { partition: string(), startOffset: int64(), endOffset: int64(), undecidedOffset: int64(), ...obstacle() },
     { versions: '2+', tag: 10_005, ignorable: true },
   ),
   /** See {@link registerBrokerRecordExtensions}. */

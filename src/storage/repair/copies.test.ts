@@ -4,6 +4,7 @@ import { batchOf } from '../testing.ts';
 import { verifyCopy } from './copies.ts';
 
 const at = (offset: number, leaderEpoch = 1) => batchOf([`value ${offset}`], { baseOffset: BigInt(offset), leaderEpoch });
+const purged = expect.stringContaining('were purged');
 const all = [at(2), at(3), at(4)];
 
 test.each([
@@ -13,14 +14,14 @@ test.each([
   {
     source: 'has a batch that ends after the range',
     batches: [batchOf(['a', 'b'], { baseOffset: 4n, leaderEpoch: 1 })],
-    expected: undefined,
+    expected: 'one of its batches reaches beyond these offsets',
   },
   { source: 'is compacted further', batches: [], expected: 'equivalent ' },
-  { source: 'may have purged a tombstone there', batches: [], purgedThere: 4n, expected: undefined },
+  { source: 'may have purged a tombstone there', batches: [], purgedThere: 4n, expected: purged },
   { source: 'is compacted less', batches: all, expected: 'equivalent 2,3,4' },
-  { source: 'may have a value whose tombstone is purged here', batches: all, purgedHere: 9n, expected: undefined },
+  { source: 'may have a value whose tombstone is purged here', batches: all, purgedHere: 9n, expected: purged },
   { source: 'has the damaged batch among others', batches: all, purgedHere: 9n, head: at(3).fill(1, 68, 69), expected: 'original 3' },
-])('a copy that $source gives the patch $expected (S10)', ({
+])('a copy that $source is used only if that is safe (S10)', ({
   batches,
   hasGaps = true,
   purgedHere = 0n,
@@ -33,5 +34,5 @@ test.each([
 
   const patch = verifyCopy(copy, range, { epochs: new EpochCache([{ epoch: 1, startOffset: 0n }]), hasGaps, purgedOffset: purgedHere });
 
-  expect(patch && `${patch.kind} ${patch.batches.map(({ baseOffset }) => baseOffset)}`).toBe(expected);
+  expect(typeof patch === 'object' ? `${patch.kind} ${patch.batches.map(({ baseOffset }) => baseOffset)}` : patch).toEqual(expected);
 });

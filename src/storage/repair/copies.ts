@@ -27,8 +27,13 @@ export interface LocalLog {
   readonly purgedOffset: bigint;
 }
 
-/** @returns undefined if the copy is damaged, is from another history, or could bring deleted keys or aborted records back */
-export function verifyCopy(copy: Copy, range: Wanted, { epochs, hasGaps, purgedOffset }: LocalLog): Patch | undefined {
+/** Why a copy cannot be used, although it is intact and from the same history. */
+export type Refusal =
+  | 'tombstones or transaction markers were purged, so deleted keys or aborted records could return'
+  | 'one of its batches reaches beyond these offsets';
+
+/** @returns undefined if the copy lacks the range, is damaged, or is from another history */
+export function verifyCopy(copy: Copy, range: Wanted, { epochs, hasGaps, purgedOffset }: LocalLog): Patch | Refusal | undefined {
   const startOffset = maxOffset(copy.startOffset, range.startOffset);
   const endOffset = minOffset(copy.endOffset, range.endOffset);
   const batches: RecordBatch[] = [];
@@ -38,8 +43,8 @@ export function verifyCopy(copy: Copy, range: Wanted, { epochs, hasGaps, purgedO
     if (describeInvalidBatch(batch, previousEnd, { gaps: true, checkCrc: true })) return undefined;
     const within = { startOffset: maxOffset(batch.baseOffset, startOffset), endOffset: minOffset(batch.lastOffset + 1n, endOffset) };
     const fits = within.startOffset === batch.baseOffset && within.endOffset > batch.lastOffset;
-    if (!fits && batch.recordCount > 0) return undefined;
     if (epochs.describeWrongEpoch({ baseOffset: within.startOffset, partitionLeaderEpoch: batch.partitionLeaderEpoch })) return undefined;
+    if (!fits && batch.recordCount > 0) return 'one of its batches reaches beyond these offsets';
     batches.push(...(fits ? [batch] : buildFiller(within, epochs)));
   }
   const same = hasGaps ? batches.filter((batch) => isDamagedBatch(batch, range)) : [];
@@ -52,7 +57,8 @@ export function verifyCopy(copy: Copy, range: Wanted, { epochs, hasGaps, purgedO
   if (!batches.some(isFiller) && (hasSameSize || (hasAllRecords && !hasGaps))) return { ...patch, kind: 'original' };
   // The copy may have a value whose tombstone this log has purged, or lack the tombstone for a value that this log still has.
   const mayUndelete = purgedOffset > startOffset || (!hasAllRecords && copy.purgedOffset > startOffset);
-  return mayUndelete && !(batches.length > 0 && batches.every(isFiller)) ? undefined : { ...patch, kind: 'equivalent' };
+  if (!mayUndelete || (batches.length > 0 && batches.every(isFiller))) return { ...patch, kind: 'equivalent' };
+  return 'tombstones or transaction markers were purged, so deleted keys or aborted records could return';
 }
 
 /** Recognizes a single damaged batch among those that compaction has removed around it. Two of three fields must match. */

@@ -4,7 +4,7 @@ import { segmentFileName } from '../format/file-names.ts';
 import type { LogDirectory, PartitionLog } from '../index.ts';
 import { DamagedRangeError } from '../segment/damaged-ranges.ts';
 import { batchOf, contentOf, createLog, openDirectory, readBatches, startWorld, sweepDiskSteps, textsOf, type World } from '../testing.ts';
-import { verifyCopy } from './copies.ts';
+import { type Patch, verifyCopy } from './copies.ts';
 
 const config = { indexIntervalBytes: 150 };
 const endings = ['a clean stop', 'a kill', 'the loss of its indexes'] as const;
@@ -93,7 +93,7 @@ class Bench {
     return this.directory.damagedLogs.repair(
       log,
       [range],
-      [verifyCopy(copy, range, { epochs: log.epochs, hasGaps: false, purgedOffset: 0n })!],
+      [verifyCopy(copy, range, { epochs: log.epochs, hasGaps: false, purgedOffset: 0n }) as Patch],
     );
   }
 

@@ -67,13 +67,17 @@ export class SegmentRepair {
     const size = patches.flatMap(({ batches }) => batches).reduce((sum, { sizeInBytes }) => sum + sizeInBytes, segment.size);
     if (size - segment.damage.all.reduce((sum, { from, to }) => sum + to - from, 0) > maxSegmentBytes)
       throw new KafkaError('KAFKA_STORAGE_ERROR', `the missing records do not fit into ${segment.location}. Restore the partition`);
+    // Check this first. A copy that fills the disk would stop the producers at each attempt.
+    if (!host.monitor.hasSpaceFor(size))
+      throw new KafkaError(
+        'KAFKA_STORAGE_ERROR',
+        `the disk needs ${Math.ceil(size / 1e6)} MB of free space to rewrite ${segment.location}`,
+      );
     if (segment === log.segments.active) log.roll();
     await view.wait(() => log.syncFiles());
     // Above the recovery point, the next start could take the remaining damage for a torn write.
     await view.wait(() => host.checkpoints.recoveryPoints.save());
     await view.wait(() => this.#prepareCompaction(patches));
-    // A copy that fills the disk would stop the producers at each attempt.
-    if ((host.monitor.status.freeBytes ?? size) < size) throw new NoSpaceError(log.directory);
     const copy = host.health.runNow(log.directory, () => new SegmentCopy(host, log.directory, log.config, segment));
     let synced: Promise<void> | undefined;
     try {
