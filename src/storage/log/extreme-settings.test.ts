@@ -29,7 +29,8 @@ test.each([
       { key: 'kept', value, timestamp: now + 1 },
       { key: 'deleted', value: null, timestamp: now + 2 },
     ];
-    log.append(buildRecordBatch({ records, timestamp: now }), { leaderEpoch: 0, origin: 'client' });
+    // Only the second append checks the age of the segment.
+    for (const _ of [1, 2]) log.append(buildRecordBatch({ records, timestamp: now }), { leaderEpoch: 0, origin: 'client' });
     log.roll();
     await log.syncFiles();
     log.highWatermark = log.logEndOffset;
@@ -39,7 +40,7 @@ test.each([
   }
 
   expect((await readCommittedRecords(log)).slice(-2)).toMatchObject([
-    { offset: 2n, timestamp: BigInt(now + 1) },
-    { offset: 3n, timestamp: BigInt(now + 2), value: null },
+    { offset: 6n, timestamp: BigInt(now + 1) },
+    { offset: 7n, timestamp: BigInt(now + 2), value: null },
   ]);
 });
