@@ -427,7 +427,7 @@ export class Segments {
     const offset = this.#logStartOffset;
     // A truncation may lower the log start offset during each wait.
     const limit = () => (offset < this.#logStartOffset ? offset : this.#logStartOffset);
-    if (this.#indexOf(offset) > 0 && !this.#isClosed) this.#markLogStart(offset);
+    if (offset > this.#savedLogStartOffset && !this.#isClosed) this.#markLogStart(offset);
     try {
       await save();
     } catch (error) {
