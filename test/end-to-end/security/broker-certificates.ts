@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll } from 'vitest';
@@ -14,7 +14,11 @@ export interface Certificate {
 const directory = mkdtempSync(join(tmpdir(), 'certificates-'));
 let count = 0;
 
-afterAll(() => rmSync(directory, { recursive: true }));
+/** Call this at the top of each test file. Files that share a worker also share this module, so a hook here would run only for the first. */
+export function keepCertificatesUntilEndOfFile(): void {
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  afterAll(() => rmSync(directory, { recursive: true }));
+}
 
 /**
  * Creates a certificate with openssl, as the users of Apache Kafka do.

@@ -10,8 +10,10 @@ import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
 import { BrokerCredentials, plainClient } from '#security';
 import { hangTimeoutMs } from '../../support/until.ts';
-import { type Certificate, createCertificate, keyStores } from './broker-certificates.ts';
+import { type Certificate, createCertificate, keepCertificatesUntilEndOfFile, keyStores } from './broker-certificates.ts';
 import { acls, createClient, host, listenAsBroker, login, platform, type Settings, startBrokers, strangerId } from './broker-fixtures.ts';
+
+keepCertificatesUntilEndOfFile();
 
 const authority = createCertificate('/CN=root');
 const certificates = keyStores(createCertificate('/CN=kafka', { issuer: authority }), authority);

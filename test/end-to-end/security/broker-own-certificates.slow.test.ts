@@ -1,8 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { hangTimeoutMs } from '../../support/until.ts';
-import { createCertificate, keyStores } from './broker-certificates.ts';
+import { createCertificate, keepCertificatesUntilEndOfFile, keyStores } from './broker-certificates.ts';
 import { acls, login, type Settings, startBrokers } from './broker-fixtures.ts';
+
+keepCertificatesUntilEndOfFile();
 
 const authority = createCertificate('/CN=root');
 const issue = (id: number, options: { usage?: string; names?: string }) =>

@@ -16,8 +16,10 @@ import { createScramUpsertion, oauthClient, plainClient, scramClient } from '#se
 import { BrokerClient, type SaslClient, type SecurityProtocol } from '#transport';
 import { freePorts } from '../../support/ports.ts';
 import { hangTimeoutMs } from '../../support/until.ts';
-import { type Certificate, createCertificate, keyStores } from './broker-certificates.ts';
+import { type Certificate, createCertificate, keepCertificatesUntilEndOfFile, keyStores } from './broker-certificates.ts';
 import { acls, host, platform } from './broker-fixtures.ts';
+
+keepCertificatesUntilEndOfFile();
 
 const authority = createCertificate('/CN=CA');
 const ofBroker = createCertificate('/CN=broker', { issuer: authority });

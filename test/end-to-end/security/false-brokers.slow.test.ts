@@ -23,8 +23,10 @@ import { type BrokerClient, brokerPrincipal } from '#transport';
 import { isolatedHost } from '../../../src/cli/host-environment.ts';
 import { freePorts } from '../../support/ports.ts';
 import { hangTimeoutMs } from '../../support/until.ts';
-import { type Certificate, createCertificate, keyStores } from './broker-certificates.ts';
+import { type Certificate, createCertificate, keepCertificatesUntilEndOfFile, keyStores } from './broker-certificates.ts';
 import { acls, createClient, host, listenAsBroker, platform, type Settings } from './broker-fixtures.ts';
+
+keepCertificatesUntilEndOfFile();
 
 /** A kind of listener. */
 interface Kind {
