@@ -20,6 +20,7 @@ export default {
     'simulator/mutants/set-up-file.ts',
     'test/campaigns/chaos/dial-through-links.ts',
     'test/campaigns/fuzz/event-loop-monitor.ts',
+    'test/campaigns/handovers/faulty-disk.ts',
     'test/campaigns/services/node/suite.ts',
     'test/campaigns/windows/scenarios.ts',
     'test/compatibility/clients/node/{confluent,kafkajs,platformatic}-*.ts',
