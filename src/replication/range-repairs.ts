@@ -216,6 +216,9 @@ export class RangeRepairs {
     const cause = `no replica or bucket has ${describeOffsets(first)}`;
     if (replacement === undefined || !this.#canReplace(log, replacement) || !log.segments.damagedRanges.includes(first))
       return mostRelevant(searches.flatMap(({ obstacles }) => obstacles)) ?? { kind: 'noCopy', cause };
+    // A leader first hands over to the intact replica. Otherwise its last records with acks=1 would be lost (P17).
+    const { leader, isr } = this.#imageOf(log)!;
+    if (leader === this.#options.nodeId && isr.includes(replacement)) return pending;
     log.markCorrupt(new CorruptLogError(log.directory, `${first.fault}. No copy fits into this log: copying the whole log again`));
     return undefined;
   }
