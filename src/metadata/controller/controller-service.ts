@@ -412,11 +412,12 @@ export class ControllerService {
   async #handleClientRequest<R>(act: (controller: Controller) => MaybeSteps<Decision<R>>, timeoutMs: number): Promise<R> {
     const { clock, loader } = this.#options;
     const deadline = clock.monotonic() + limitTimeout(timeoutMs);
-    const { response, finalResponse } = await this.#decide(act, timeoutMs);
+    const { response, finalResponse, active } = await this.#decide(act, timeoutMs);
     if (finalResponse === undefined) return response;
     for (; clock.monotonic() < deadline; await sleep(clock, pollIntervalMs)) {
       const final = finalResponse(loader.image);
       if (final !== undefined) return final;
+      if (this.#active !== active) throw new LeadershipLostError();
     }
     throw new KafkaError('REQUEST_TIMED_OUT', 'the change has started, but has not ended in time; it may or may not take effect');
   }
