@@ -71,6 +71,7 @@ scenario(
     await cluster.runForMs(5000);
     expect(troubleOf(cluster, 'broker-1')).toMatch(/offsets 2 to 2 of orders-0 .*"topic recover"/);
     expect(cluster.replicaOn('broker-3', 'orders').log.logEndOffset).toBe(2n);
+    await cluster.waitUntil(() => cluster.cluster.broker('broker-3')!.status.readiness().ready, undefined, 20_000);
 
     expect(await recover(cluster)).toMatchObject({ plans: [{ damagedRanges: [{ startOffset: 2n, endOffset: 3n }] }], failures: [] });
 

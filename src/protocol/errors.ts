@@ -82,7 +82,7 @@ const errors = {
   TRANSACTIONAL_ID_AUTHORIZATION_FAILED: nonRetriable(53, 'The principal is not authorized to use the transactional id.'),
   SECURITY_DISABLED: nonRetriable(54, 'No authorizer is configured on this broker.'),
   OPERATION_NOT_ATTEMPTED: nonRetriable(55, 'The operation was not attempted, because another part of the request failed.'),
-  KAFKA_STORAGE_ERROR: retriable(56, 'The broker could not access its disk, or the bucket of a tiered topic.'),
+  KAFKA_STORAGE_ERROR: retriable(56, 'The records are damaged, or the broker could not access its disk or the bucket.'),
   LOG_DIR_NOT_FOUND: nonRetriable(57, 'The log directory does not exist on this broker.'),
   SASL_AUTHENTICATION_FAILED: nonRetriable(58, 'SASL authentication failed: the credentials were rejected.'),
   UNKNOWN_PRODUCER_ID: nonRetriable(59, 'The partition no longer has any state of this producer.'),

@@ -213,7 +213,7 @@ export class RangeRepairs {
       return undefined;
     }
     const replacement = searches.find((search) => search.replacement !== undefined)?.replacement;
-    const cause = `no replica or bucket has ${describeOffsets(first)}`;
+    const cause = `no replica or bucket has ${describeOffsets(first)} (${first.fault})`;
     if (replacement === undefined || !this.#canReplace(log, replacement) || !log.segments.damagedRanges.includes(first))
       return mostRelevant(searches.flatMap(({ obstacles }) => obstacles)) ?? { kind: 'noCopy', cause };
     // A leader first hands over to the intact replica. Otherwise its last records with acks=1 would be lost (P17).

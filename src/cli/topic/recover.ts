@@ -103,6 +103,8 @@ function reportOutcome(plans: readonly Recovery[], failures: Failures, { json }:
   const elected = plans.filter(isElectable).filter((plan) => !failures.has(plan));
   if (!json)
     print(`\n${elected.map(({ partition, election }) => `Broker ${election.replica.broker} now leads ${nameOf(partition)}.\n`).join('')}`);
+  if (elected.some(({ election: { replica } }) => replica.state !== 'corrupt' && replica.damagedRanges.length > 0))
+    printNotice('The new leader now looks for a copy of its damaged offsets. Run this command again, to give up those that stay damaged.');
   const givenUp = plans.filter((plan) => isDamagePlan(plan) && !failures.has(plan));
   if (!json) print(givenUp.map(({ partition }) => `Gave up the damaged offsets of ${nameOf(partition)}.\n`).join(''));
   const reasons = Array.from(failures, ([{ partition }, failure]) =>

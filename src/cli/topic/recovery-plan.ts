@@ -84,7 +84,8 @@ function replicaRow(replica: Replica, { candidates }: Plan): string[] {
   const { broker, state, logStartOffset, logEndOffset, highWatermark } = replica;
   const { loss } = candidates.find((candidate) => candidate.replica === replica)!;
   const epoch = lastEpochOf(replica);
-  return [broker, state, logStartOffset, logEndOffset, highWatermark, epoch < 0 ? '-' : epoch, summarize(loss)].map(String);
+  const shown = state === 'intact' && replica.damagedRanges.length > 0 ? 'damaged' : state;
+  return [broker, shown, logStartOffset, logEndOffset, highWatermark, epoch < 0 ? '-' : epoch, summarize(loss)].map(String);
 }
 
 function summarize({ damagedRanges, tail }: Loss): string {

@@ -310,7 +310,7 @@ const definitions = [
       ],
     },
   ),
-  defineConfig('segment.bytes', 'int', 1_073_741_824, 'Maximum size of a segment before a new one is rolled.', {
+  defineConfig('segment.bytes', 'int', 1_073_741_824, 'Maximum size of a segment before a new one is rolled. At least 1 MiB.', {
     rule: atLeast(minSegmentBytes),
     synonyms: ['log.segment.bytes'],
   }),
