@@ -76,7 +76,9 @@ export class Repairs {
       files: files.filter((file) => disk.stat(file)!.size > 0),
       ranges: tail && !(await isAllZeros(disk, tail)) ? [tail] : [],
     };
-    if (content.files.length + content.ranges.length === 0 || (await setAside.add(owner, reason, content))) return;
+    const isEmpty = content.files.length + content.ranges.length === 0;
+    // A lost end of a log leaves no bytes. Its directory has only the reason, so that `doctor` reports the loss.
+    if ((isEmpty && kind !== 'shortenedLog') || (await setAside.add(owner, reason, content)) || isEmpty) return;
     // The journal must be replayed even on a full disk, so only a log can wait for the next start.
     if (kind === 'shortenedLog' || kind === 'damagedEnd')
       throw new DiskError('ENOSPC', path, `the disk has no space to set aside the end of ${path}`);
