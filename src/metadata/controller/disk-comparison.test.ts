@@ -118,6 +118,14 @@ test('a new controller marks no second disk', () => {
   expect(report(cluster, 60, [400, 400, 1])).toEqual([2]);
 });
 
+test('a second disk that was slow beside the marked one gets the mark when the first recovers', () => {
+  const cluster = createReplicatedCluster();
+  report(cluster, 15, [800, 1, 1]);
+  expect(report(cluster, 55, [800, 400, 1])).toEqual([1]);
+
+  expect(report(cluster, 5, [1, 400, 1])).toEqual([2]);
+});
+
 test('for an hour after slowness has followed the leaders, only a much slower disk is marked', () => {
   const cluster = createReplicatedCluster();
   report(cluster, 15, [400, 1, 1]);

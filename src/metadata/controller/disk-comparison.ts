@@ -80,17 +80,18 @@ export class DiskComparison {
     if (now < this.#load.until && syncMs! < slowRatio * this.#load.syncMs) return unchanged;
     const marked = peers.find(({ hasSlowDisk }) => hasSlowDisk);
     if (marked === undefined) return { broker, hasSlowDisk: true };
-    return this.#endsMark(marked, syncMs!, now) ? { broker: marked, hasSlowDisk: false } : unchanged;
+    return this.#endsMark(marked, syncMs!, verdictSince, now) ? { broker: marked, hasSlowDisk: false } : unchanged;
   }
 
   /** Whether a mark ends because a second disk is slow: the marked broker is gone, its disk is by far the better one, or it has recovered. */
-  #endsMark(marked: BrokerImage, secondMs: number, now: number): boolean {
+  #endsMark(marked: BrokerImage, secondMs: number, secondSince: number, now: number): boolean {
     const first = this.#recentReport(marked, now);
     if (first === undefined) return true;
     const isMuchSlower = first.worstMs > 0 && secondMs >= slowRatio * first.worstMs;
     if (!isMuchSlower && first.verdict !== 'normal') return false;
-    // The slowness has followed the leaders, so another move would only carry it on.
-    if (!isMuchSlower) this.#load = { syncMs: Math.max(secondMs, first.worstMs), until: now + memoryMs };
+    // Unless both were slow together, the slowness has followed the leaders. Another move would only carry it on.
+    const wereBothSlow = first.verdictSince - secondSince > confirmationMs.slow;
+    if (!isMuchSlower && !wereBothSlow) this.#load = { syncMs: Math.max(secondMs, first.worstMs), until: now + memoryMs };
     // The next heartbeat of the first broker must not take the mark back.
     this.#reports.set(marked.id, { ...first, verdictSince: now });
     return true;
