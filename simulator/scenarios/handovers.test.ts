@@ -205,6 +205,26 @@ scenario('P17: a stopping leader waits for followers that need seconds', manual,
   await writer.expectNoLoss();
 });
 
+scenario(
+  'the last of three brokers to stop warns, and keeps its records if all start together',
+  { ...manual, seeds: 2 },
+  async (cluster) => {
+    const [leader, ...followers] = await setUp(cluster);
+    const writer = new Writer(cluster, { intervalMs: 50 });
+    for (const name of followers) await cluster.waitFor(cluster.cluster.stop(name));
+    await cluster.runForMs(1000);
+    writer.stop();
+
+    await cluster.waitFor(cluster.cluster.stop(leader));
+    for (const name of followers) cluster.start(name);
+    await cluster.waitUntil(() => cluster.cluster.controller !== undefined);
+    await cluster.runForMs(300);
+
+    expect(cluster.timeline.lines.join()).toContain('no follower has the last records with acks=1 of orders-0');
+    await writer.expectNoLoss();
+  },
+);
+
 scenario('a leader that dies during its handover is replaced at once', manual, async (cluster) => {
   const [leader, successor] = await setUp(cluster);
   delay(cluster, successor, 1500);

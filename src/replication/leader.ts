@@ -234,6 +234,12 @@ export class Leader {
     return this.hasEnoughReplicas ? log.highWatermark === log.logEndOffset : this.maximalIsr.every((id) => this.#hasAllRecords(id, log));
   }
 
+  /** Whether there are followers, but none has all records that were acknowledged with acks=1. */
+  get hasOnlyCopy(): boolean {
+    const followers = [...this.#followers.values()];
+    return this.acknowledgedOffset > 0n && followers.length > 0 && followers.every((each) => each.logEndOffset < this.acknowledgedOffset);
+  }
+
   /** Whether a follower in the ISR still fetches, so that a handover can succeed. */
   hasLiveSuccessor(now: number): boolean {
     return this.maximalIsr.some((id) => this.#followers.has(id) && !this.#isSilent(id, now));

@@ -278,13 +278,16 @@ export class ReplicaManager {
    * `timeoutMs`. From then on, partitions with other replicas refuse records.
    */
   async handOverAll(timeoutMs: number): Promise<void> {
-    const { clock } = this.#options;
+    const { clock, logger } = this.#options;
     const deadline = clock.monotonic() + timeoutMs;
     this.#isStopping = true;
     const partitions = this.partitions.all();
     for (const partition of partitions) partition.advanceHandover();
     const isDraining = ({ leader, log }: Partition) => leader?.isDrained(log) === false && leader.hasLiveSuccessor(clock.monotonic());
     for (const partition of partitions) while (isDraining(partition) && clock.monotonic() < deadline) await sleep(clock, drainPollMs);
+    const names = partitions.filter(({ leader }) => leader?.hasOnlyCopy).map(({ name }) => name);
+    const advice = 'start this broker before the others. If another broker leads first, they are set aside';
+    if (names.length > 0) logger.warn({}, `no follower has the last records with acks=1 of ${listFirst(names, 3)}: ${advice}`);
   }
 
   /**

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createTopicRequest, TestCluster } from './testing.ts';
+import { createReplicatedCluster, createTopicRequest, TestCluster } from './testing.ts';
 
 const ids = [1, 2, 3];
 
@@ -51,6 +51,18 @@ describe('a restart of the whole cluster', () => {
     for (const id of ids) cluster.heartbeat(id);
 
     expect(cluster.partition('many')).toMatchObject({ leader: 3, isr: [3, 2], elr: [] });
+  });
+
+  test('a small cluster waits for the broker that stopped last, and for no other', () => {
+    const cluster = createReplicatedCluster();
+    for (const id of ids) for (let i = 0; i < 2; i++) cluster.heartbeat(id, { wantShutDown: true });
+    cluster.replaceController();
+    registerAgain(cluster, 2, 3);
+
+    expect(cluster.heartbeat(2)).toMatchObject({ isFenced: true });
+    expect(cluster.heartbeat(3)).toMatchObject({ isFenced: false });
+
+    expect(cluster.partition('orders')).toMatchObject({ leader: 3, isr: [3, 2] });
   });
 
   test('the controller waits at most 1 s for a broker that does not start', () => {

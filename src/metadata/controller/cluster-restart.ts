@@ -3,7 +3,7 @@
  * metadata records. Otherwise, every partition would change its leader and its ISR with each broker, and a restart with thousands of
  * partitions would take twice as long.
  */
-import type { BrokerImage } from '../image/image.ts';
+import type { BrokerImage, MetadataImage, PartitionImage } from '../image/image.ts';
 import type { JoiningBroker } from './fencing.ts';
 import type { ControllerState } from './state.ts';
 
@@ -39,17 +39,27 @@ export function findJoiningBrokers(state: ControllerState, now: number): readonl
   });
 }
 
-/** Whether brokers should stay fenced for now, because no broker is running yet, and others are probably still starting. */
+/**
+ * Whether brokers should stay fenced for now, because no broker is running yet, and others are probably still starting. A small cluster
+ * waits only for a broker that has led without enough followers. It may have the only copy of records with acks=1.
+ */
 export function waitsForStartingBrokers(state: ControllerState, now: number): boolean {
   const { image, sessions } = state;
-  if (now - state.startedAt >= maxStartWaitMs || !hasManyPartitions(state)) return false;
+  if (now - state.startedAt >= maxStartWaitMs) return false;
   // After a crash of the whole cluster, the brokers are still unfenced in the metadata, but send no heartbeats.
   const isSilent = ({ id, epoch }: BrokerImage) => sessions.metadataOffset(id, epoch) < 0n;
-  const isStarting = (broker: BrokerImage) =>
-    !sessions.isAboutToBeUnfenced(broker.id, broker.epoch, now) &&
-    (broker.inControlledShutdown || sessions.isLive(broker.id, broker.epoch, now));
+  const isAwaited = ({ id, epoch, inControlledShutdown }: BrokerImage) =>
+    !sessions.isAboutToBeUnfenced(id, epoch, now) &&
+    (hasManyPartitions(state) ? inControlledShutdown || sessions.isLive(id, epoch, now) : hasLedLast(image, id));
   const brokers = image.brokers.all();
-  return brokers.every((broker) => broker.fenced || isSilent(broker)) && brokers.some(isStarting);
+  return brokers.every((broker) => broker.fenced || isSilent(broker)) && brokers.some(isAwaited);
+}
+
+/** Whether a broker is the last leader of a partition in which other replicas could be elected. */
+function hasLedLast({ topics }: MetadataImage, brokerId: number): boolean {
+  const hasLed = ({ leader, lastKnownElr, elr }: PartitionImage) =>
+    (leader === brokerId || lastKnownElr.includes(brokerId)) && elr.some((id) => id !== brokerId);
+  return topics.all().some(({ partitions }) => partitions.some(hasLed));
 }
 
 function hasManyPartitions({ replicaCounts }: ControllerState): boolean {
