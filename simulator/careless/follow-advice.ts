@@ -37,7 +37,10 @@ const remedies: readonly Remedy[] = [
     apply: (tools, host) =>
       runCommand(tools, host, async (cluster) => {
         const plans = await planRecoveries(cluster, await describeTopics(cluster, []));
-        return (await executeRecoveries(cluster, plans)).size < plans.length;
+        const failures = [...(await executeRecoveries(cluster, plans)).values()];
+        // The command can find more damage, or a copy. The operator reads its output, and the next action repeats it.
+        const asksAgain = failures.some((failure) => failure !== 'no replica' && /Run the command again/.test(failure.errorMessage ?? ''));
+        return failures.length < plans.length || asksAgain;
       }),
   },
   {
