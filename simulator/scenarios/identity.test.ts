@@ -184,3 +184,27 @@ test('clean restarts of a leader under load set no records aside (C3)', async ()
 
   expect(cluster.running.flatMap(({ broker }) => broker.telemetry.services.logDirectory.setAside.items)).toEqual([]);
 });
+
+test('a new broker joins the running cluster, although a broker of the replaced one responds first (C7)', async () => {
+  const { cluster, hosts, until } = await startTwoClusters();
+  const [leftOver, newcomer] = ['broker-4', stranger];
+  cluster.kill(newcomer);
+  cluster.replaceDisk(newcomer);
+  cluster.setPeers(newcomer, [...members, leftOver]);
+  cluster.start(leftOver);
+  await until(() => hosts.isReady(leftOver));
+  for (const name of members) cluster.kill(name);
+  for (const name of members) cluster.replaceDisk(name);
+  for (const name of members) cluster.start(name);
+  await until(() => members.every((name) => hosts.isReady(name)));
+  for (const name of members) cluster.world.network.cut(newcomer, name, 'one-way');
+  cluster.start(newcomer);
+  await until(() => hosts.clusterIdOn(newcomer) === hosts.clusterIdOn(leftOver));
+
+  for (const name of members) cluster.world.network.healOneWay(newcomer, name);
+  await until(() => hosts.hasDueWork);
+  await until(() => hosts.isReady(newcomer));
+
+  expect(hosts.clusterIdOn(newcomer)).toBe(hosts.clusterIdOn('broker-1'));
+  expect(hosts.clusterIdOn(leftOver)).not.toBe(hosts.clusterIdOn('broker-1'));
+});

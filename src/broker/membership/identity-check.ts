@@ -322,6 +322,7 @@ export class IdentityCheck {
     };
     return {
       own,
+      isEmpty: this.#isEmpty,
       peers: this.#addresses.flatMap(describe),
       waitedMs: platform.clock.monotonic() - this.#lastNewAnswerAt,
       brokers: metadata.brokers.all().flatMap(({ id }) => (id === own.id ? [] : [interBrokerAddress(id, metadata)!])),
@@ -332,9 +333,9 @@ export class IdentityCheck {
   }
 
   #leave(address: Address, other: Standing): void {
-    const { raft, logDirectory, claim } = this.#options.parts;
+    const { raft, claim } = this.#options.parts;
     // An empty broker has only heard the id of a cluster, whose founders may have given way since.
-    if (claim?.clusterId === other.clusterId || (raft.logEndOffset === 0n && !hasRecords(logDirectory))) {
+    if (claim?.clusterId === other.clusterId || this.#isEmpty) {
       this.#giveWay(other);
       return;
     }
@@ -345,6 +346,11 @@ export class IdentityCheck {
           'Correct --peers or --data. To join that cluster, move the data directory away, and start with a new one.',
       ),
     );
+  }
+
+  get #isEmpty(): boolean {
+    const { raft, logDirectory } = this.#options.parts;
+    return raft.logEndOffset === 0n && !hasRecords(logDirectory);
   }
 
   get #isOnlyVoter(): boolean {

@@ -60,6 +60,7 @@ const claim = { clusterId: 'theirs', addresses: [member(2)], alone: { ...member(
 function outcomeOf(voters: Standing['voters'], changes: Partial<StartFacts>): string {
   const facts = {
     own: standing(1, { ...log, voters }),
+    isEmpty: false,
     peers: [],
     brokers: [],
     retired: 0,
@@ -92,6 +93,25 @@ test.each<[string, Partial<StartFacts>, string]>([
   ['it has left the claimed address', { claim: { ...claim, alone: { ...member(7), hasTopics: true } } }, 'go on 0'],
 ])('the only voter decides if %s', (_, facts, outcome) => {
   expect(outcomeOf([member(1)], facts)).toBe(outcome);
+});
+
+const noLog = { voters: [], isHeld: false, logEndOffset: 0n };
+const theirs = (id: number, voters = three) => up(id, { clusterId: 'theirs', voters });
+
+test.each<[string, Peer[], seconds: number | undefined, isEmpty?: boolean]>([
+  ['its voters belong to another cluster', [theirs(1), theirs(2), theirs(3), up(4)], 0],
+  ['two of its voters do, and the third is silent', [theirs(1), theirs(2), silent(3), up(4)], 10],
+  ['its other member is empty too', [theirs(1), theirs(2), theirs(3), up(4, noLog)], 0],
+  ['a majority of its voters remains', [theirs(1), up(2), up(3), up(4)], undefined],
+  ['its voters are silent', [silent(1), silent(2), silent(3), up(4), theirs(6)], undefined],
+  ['its voters run alone, and may give way', [theirs(1, [member(1)]), theirs(2, [member(2)]), up(4)], undefined],
+  ['it has records', [theirs(1), theirs(2), theirs(3), up(4)], undefined, false],
+])('a new broker decides whether to leave the cluster that it has heard of, if %s', (_, peers, seconds, isEmpty = true) => {
+  const facts = { own: standing(5, { ...log, ...noLog }), isEmpty, peers, brokers: [], retired: 0, wasRecovered: false, claim: undefined };
+
+  const leavesAfter = [0, 9, 10, 60].find((each) => decideStart({ ...facts, waitedMs: each * 1000 }).action === 'leave');
+
+  expect(leavesAfter).toBe(seconds);
 });
 
 test.each<[string, Peer[], string]>([

@@ -52,6 +52,8 @@ export interface Peer {
 /** What a broker knows before it has joined its cluster. */
 export interface StartFacts {
   readonly own: Pick<Standing, 'id' | 'host' | 'port' | 'clusterId' | 'voters' | 'isHeld'> & LogPosition;
+  /** Whether it has neither metadata nor records, so that it has only heard the id of its cluster from a peer. */
+  readonly isEmpty: boolean;
   readonly peers: readonly Peer[];
   /** The time since the start, or since a peer has last told something new. */
   readonly waitedMs: number;
@@ -75,7 +77,7 @@ const goOn = { action: 'go on' } as const;
 /** Decides whether a broker that has just started may take part in its cluster, and start elections. */
 export function decideStart(facts: StartFacts): StartDecision {
   const { own } = facts;
-  if (!isOnlyVoter(own)) return findOtherCluster(facts) ?? (own.isHeld ? decideColdStart(facts) : goOn);
+  if (!isOnlyVoter(own)) return findOtherCluster(facts) ?? leaveDeadCluster(facts) ?? (own.isHeld ? decideColdStart(facts) : goOn);
   const decision = own.isHeld ? (checkClaim(facts) ?? decideAlone(facts)) : goOn;
   return decision.action === 'wait' ? (findOtherCluster(facts) ?? decision) : decision;
 }
@@ -150,6 +152,27 @@ function findOtherCluster({ own, peers }: StartFacts): StartDecision | undefined
   return { action: 'leave', address: listed[0]!.address, other: listed[0]!.answer as Standing };
 }
 
+/**
+ * A new broker joins the cluster of the first peer that responds. That peer may be left over from a cluster whose voters were replaced.
+ * Only several voters count as a replacement, because a single one may still give way to a claim.
+ */
+function leaveDeadCluster({ own, isEmpty, peers, waitedMs }: StartFacts): StartDecision | undefined {
+  const listed = peers.filter(({ listed }) => listed !== 'no');
+  if (!isEmpty || (waitedMs < silentPeersGraceMs && listed.some(({ answer }) => answer === undefined))) return undefined;
+  const answers = listed.flatMap(({ answer }) => (typeof answer === 'object' ? [answer] : []));
+  const members = answers.filter(({ clusterId, logEndOffset }) => clusterId === own.clusterId && logEndOffset > 0n);
+  if (!members.every((member) => findReplacedVoters(member, answers) !== undefined)) return undefined;
+  const peer = listed.find((each) => isUnrelated(own, each) && (each.answer as Standing).voters.length > 1);
+  return peer && { action: 'leave', address: peer.address, other: peer.answer as Standing };
+}
+
+/** The voters of a broker that belong to other clusters now. Undefined if the remaining ones are a majority. */
+function findReplacedVoters(own: Pick<Standing, 'clusterId' | 'voters'>, others: readonly Standing[]): number[] | undefined {
+  const foreign = others.filter(({ clusterId }) => clusterId !== null && clusterId !== own.clusterId);
+  const ids = own.voters.map(({ id }) => id).filter((id) => foreign.some((other) => other.id === id));
+  return ids.length > 0 && 2 * ids.length >= own.voters.length ? ids : undefined;
+}
+
 /** Whether an address has another cluster. Founders do not count, because they give way to this broker or claim it. */
 function isUnrelated(own: StartFacts['own'], { answer }: Peer): boolean {
   return typeof answer === 'object' && answer.clusterId !== null && answer.clusterId !== own.clusterId && !answer.isFounding;
@@ -169,8 +192,8 @@ export function explainConflict(
   if (own.clusterId !== null && [own, ...others].every(({ logEndOffset }) => logEndOffset === 0n))
     return 'the cluster has no controller, and no broker that responds has its metadata. Start the other brokers. If all disks were lost, stop all brokers, and give each a new data directory and only the remaining brokers as --peers';
   const voters = others.filter(({ id }) => own.voters.some((voter) => voter.id === id));
-  const foreign = [...new Set(voters.filter(({ clusterId }) => clusterId !== null && clusterId !== own.clusterId).map(({ id }) => id))];
-  if (foreign.length > 0 && 2 * foreign.length >= own.voters.length)
+  const foreign = findReplacedVoters(own, others);
+  if (foreign !== undefined)
     return `the cluster has no controller: another cluster runs in place of its voters (${foreign.join(', ')}). Check --peers and DNS. To join that cluster, ${rejoin}`;
   const older = voters.filter((voter) => voter.clusterId === own.clusterId && voter.logEndOffset > 0n && voter.lastEpoch < own.lastEpoch);
   // In one history, a majority has each committed epoch, and a log has all that was committed before its last epoch.
