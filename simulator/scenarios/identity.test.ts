@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { SimulatedWorld } from '#platform';
 import { buildRecordBatch } from '#protocol';
+import { createTopics } from '#protocol/apis/create-topics.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
 import { Hosts } from '../careless/hosts.ts';
 import { sendRecord } from '../careless/writer.ts';
@@ -207,4 +208,25 @@ test('a new broker joins the running cluster, although a broker of the replaced 
 
   expect(hosts.clusterIdOn(newcomer)).toBe(hosts.clusterIdOn('broker-1'));
   expect(hosts.clusterIdOn(leftOver)).not.toBe(hosts.clusterIdOn('broker-1'));
+});
+
+test('a broker fails its probe if it has connected to new disks just before they founded another cluster (C2)', async () => {
+  const { cluster, hosts, until } = await startTwoClusters();
+  const leftOver = 'broker-4';
+  cluster.start(leftOver);
+  await until(() => hosts.isReady(leftOver));
+  const controller = { host: cluster.controller!, port: brokerPort };
+  const topics = [{ name: 'orders', numPartitions: 4, replicationFactor: 4, assignments: [], configs: [] }];
+  void new SimulatedClient(cluster.world, 'admin', [controller]).send(controller, createTopics, { topics, timeoutMs: 1000 });
+  await cluster.run({ forMs: 1000 });
+  for (const name of members) cluster.kill(name);
+  for (const name of members) cluster.replaceDisk(name);
+  cluster.start('broker-1');
+  await cluster.run({ forMs: 2000 });
+
+  for (const name of members.slice(1)) cluster.start(name);
+  await cluster.run({ forMs: 6000 });
+
+  expect(members.every((name) => hosts.isReady(name))).toBe(true);
+  expect(cluster.broker(leftOver)!.status.findProbeFailure()?.why).toContain('another cluster runs in place of its voters');
 });

@@ -39,6 +39,8 @@ export interface ClientConnection {
   restricted: boolean;
   /** Client software name and version from ApiVersions. */
   clientSoftware?: { name: string; version: string };
+  /** Whether the client expects another cluster. Set by ApiVersions while this broker has no cluster yet, and cannot tell. */
+  isMisrouted?: () => boolean;
   /** Undefined until the first request. */
   requests?: RequestCounts;
   /** The SASL session or certificate that has proven {@link principal}. While it is invalid, responses must not contain records. */

@@ -27,6 +27,8 @@ export const handleApiVersions = handler(
     if (responder.isOtherCluster || (request.nodeId !== -1 && request.nodeId !== nodeId)) {
       return { errorCode: 'REBOOTSTRAP_REQUIRED', apiKeys: [], ...(request.includePrivateApis && { responder }) };
     }
+    if (clusterId() === undefined && caller.connection !== undefined)
+      caller.connection.isMisrouted = () => isOtherCluster(request.clusterId, clusterId());
     return {
       errorCode: 'NONE',
       apiKeys: handlers()

@@ -45,6 +45,7 @@ export function createPipeline(handler: Handler, dependencies: StageDependencies
   const stages: Stage[] = [
     rejectClients,
     awaitMetadata,
+    rejectOtherClusters,
     awaitInit,
     injectFaults,
     enforceQuotas,
@@ -90,6 +91,11 @@ function awaitMetadata(next: Serve, { catchUpGate, authorizer, isFormed }: Stage
     throw new KafkaError('BROKER_NOT_AVAILABLE', 'this broker has not caught up with the metadata log yet');
   };
   return (request) => (mustWait(request) ? serveLater(request) : next(request));
+}
+
+/** Closes a connection that was opened before this broker joined a cluster, if its client expects another cluster (KIP-1242). */
+function rejectOtherClusters(next: Serve): Serve {
+  return (request) => (request.origin === 'connection' && request.context.caller.connection?.isMisrouted?.() ? 'close' : next(request));
 }
 
 /**
