@@ -136,6 +136,7 @@ export class Follower {
       throw new KafkaError('OFFSET_OUT_OF_RANGE', `${log.name} diverges from its leader, but has no records to truncate`);
     const { highWatermark, config, lastEpoch = -1 } = log;
     const hasAllOfLeader = offset === epochEnd.endOffset && (offset === 0n || log.epochs.epochOf(offset - 1n) === epochEnd.epoch);
+    const lacksStart = log.isStartGuessed && log.logStartOffset > logStartOffset;
     const resolution = resolveDivergence({
       offset,
       highWatermark,
@@ -143,7 +144,7 @@ export class Follower {
       isInGap,
       isCompacted: config.cleanupPolicy.includes('compact'),
       isLossAccepted: lastEpoch < this.#uncleanLeaderEpoch || config.flush === 'os' || this.#allowsUncleanLeaders(),
-      mayTakeOver: hasAllOfLeader && !log.isStartGuessed && this.commonEndOffset !== offset,
+      mayTakeOver: hasAllOfLeader && !lacksStart && this.commonEndOffset !== offset,
     });
     if (resolution.action === 'refuse') throw this.#missingRecordsError(offset);
     this.commonEndOffset = resolution.action === 'ask again' ? offset : -1n;
@@ -206,13 +207,17 @@ export class Follower {
     );
   }
 
-  /** Keeps the records below the log start offset of a leader that has only guessed it. Call it before they are deleted. */
-  async setAsideBefore(leaderLogStartOffset: bigint): Promise<void> {
+  /**
+   * Prepares for the log start offset of a leader that has only guessed it. Keeps the earlier records, and remembers the guess: this
+   * replica may lead next, and the others must then keep their earlier records too (C3).
+   */
+  async adoptGuessedStart(leaderLogStartOffset: bigint): Promise<void> {
     const { logStartOffset: from, logEndOffset } = this.#log;
     const to = minOffset(leaderLogStartOffset, logEndOffset);
-    if (this.#hasKeptStart || from >= to) return;
+    if (this.#hasKeptStart || from >= leaderLogStartOffset) return;
     const reason = `the leader, broker ${this.leaderId}, lacks offsets ${from} to ${to - 1n}. Retention has deleted them there, or they were lost`;
-    await this.#log.setAside({ from, to }, reason);
+    if (from < to) await this.#log.setAside({ from, to }, reason);
+    await this.#log.markGuessedStart(leaderLogStartOffset);
     this.#hasKeptStart = true;
   }
 

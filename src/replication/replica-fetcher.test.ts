@@ -230,6 +230,32 @@ describe('truncation of a diverging follower log', () => {
     expect([partition.log.logStartOffset, partition.log.logEndOffset]).toEqual([40n, 40n]);
   });
 
+  test.each([
+    { kind: 'an empty follower', written: [], errorCode: 'OFFSET_OUT_OF_RANGE' as const },
+    { kind: 'a follower with records', written: [buildLogBatch(['a'], 0n), buildLogBatch(['b'], 1n)], errorCode: 'NONE' as const },
+  ])('$kind remembers that its leader has only guessed the log start offset (C3)', async ({ written, errorCode }) => {
+    const { leader, host, partition } = await startFetcher({}, { written });
+
+    leader.send({ errorCode, logStartOffset: 1n, highWatermark: 2n, isLogStartGuessed: true });
+    await host.advance(100);
+
+    expect(partition.log).toMatchObject({ logStartOffset: 1n, isStartGuessed: true });
+  });
+
+  test.each([
+    { logStartOffset: 1n, offers: true },
+    { logStartOffset: 0n, offers: false },
+  ])('a follower with the guessed start 1 offers ($offers) to replace a leader that starts at $logStartOffset', async (row) => {
+    const { leader, host, partition } = await startFetcher({}, { written: [0n, 1n, 2n].map((offset) => buildLogBatch(['a'], offset)) });
+    leader.send({ logStartOffset: 1n, highWatermark: 1n, isLogStartGuessed: true });
+    await host.advance(100);
+
+    leader.send({ divergingEpoch: { epoch: leaderEpoch, endOffset: 2n }, logStartOffset: row.logStartOffset });
+    await host.advance(100);
+
+    expect(partition.following!.commonEndOffset).toBe(row.offers ? 2n : -1n);
+  });
+
   test('a follower copies the leader’s whole log again if it missed a tombstone that compaction has removed (S10)', async () => {
     const { leader, host, partition } = await startFetcher({}, { written: [buildLogBatch(['deleted in the meantime'], 0n, 1)] });
     const purged = (purge: number) => ({ highWatermark: 9n, logStartOffset: 0n, purgedTombstones: { endOffset: 5n, sequence: purge } });

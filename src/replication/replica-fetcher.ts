@@ -347,7 +347,7 @@ async function applyFetchResponse(
   // A leader that is about to step down for this replica responds with OFFSET_NOT_AVAILABLE.
   if (follower.contact === 'none' && ['NONE', 'OFFSET_NOT_AVAILABLE'].includes(response.errorCode)) follower.contact = 'reached';
   if (response.isLogStartGuessed) {
-    await follower.setAsideBefore(response.logStartOffset);
+    await follower.adoptGuessedStart(response.logStartOffset);
     if (partition.following !== follower || partition.log.logEndOffset !== fetchOffset) return;
   }
   if (response.errorCode === 'OFFSET_OUT_OF_RANGE' && response.logStartOffset > fetchOffset)

@@ -111,8 +111,10 @@ export interface ReplicaLog extends Log {
    * @throws CorruptLogError
    */
   assertLastEpochAtMost(leaderEpoch: number): void;
-  /** Whether the log starts at its first segment, and recovery has found no sign that earlier records were deleted on purpose. */
+  /** Whether recovery, here or on a leader, has found no sign that the records before the log start offset were deleted on purpose. */
   readonly isStartGuessed: boolean;
+  /** Makes {@link isStartGuessed} true whenever the log starts at this offset. Durable when the promise resolves. @throws KafkaError */
+  markGuessedStart(offset: bigint): Promise<void>;
   /**
    * Marks the log as corrupt if {@link isStartGuessed}, and it lacks the records from `offset` on.
    * @throws CorruptLogError

@@ -79,8 +79,8 @@ export class PartitionLog implements ReplicaLog {
   /** Log end offset at the last call of {@link saveIfIdle}. */
   #lastSeenEnd = -1n;
   #onRecordsRemoved: (() => void) | undefined;
-  /** The log start offset, if recovery has only guessed it from the first segment. */
-  readonly #guessedStart: bigint | undefined;
+  /** The log start offsets that recovery has only guessed from a first segment, here or on a leader. */
+  #guessedStarts: readonly bigint[] | undefined;
 
   /** @param recovered undefined for a new log */
   constructor(options: PartitionLogOptions, recovered?: RecoveredLog & SavedCompaction) {
@@ -94,7 +94,7 @@ export class PartitionLog implements ReplicaLog {
     this.#usesReserve = options.usesReserve;
     this.#config = options.config;
     this.#highWatermark = recovered?.logStartOffset ?? 0n;
-    this.#guessedStart = recovered?.isStartGuessed ? recovered.logStartOffset : undefined;
+    this.#guessedStarts = recovered?.isStartGuessed ? [recovered.logStartOffset] : undefined;
     if (recovered) {
       this.#parts = this.#createParts(recovered);
       used(this);
@@ -345,7 +345,12 @@ export class PartitionLog implements ReplicaLog {
   }
 
   get isStartGuessed(): boolean {
-    return this.#guessedStart !== undefined && this.#guessedStart === this.logStartOffset;
+    return this.#guessedStarts?.includes(this.logStartOffset) ?? false;
+  }
+
+  async markGuessedStart(offset: bigint): Promise<void> {
+    await this.#usableParts().segments.markGuessedStart(offset);
+    this.#guessedStarts = [this.#guessedStarts ?? [], offset].flat();
   }
 
   assertStartsAtMost(offset: bigint): void {

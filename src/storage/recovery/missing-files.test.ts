@@ -273,3 +273,19 @@ test('a guessed log start offset is still a guess after a clean restart (C3)', a
 
   expect((await openDirectory(world)).partition('orders', 0)!.isStartGuessed).toBe(true);
 });
+
+test('a new log remembers the guessed log start offset of its leader, until it starts later (C3)', async () => {
+  const { world } = await createStoppedLog([[0n]], 'kill');
+  const first = await openDirectory(world);
+  const created = await first.createPartition('orders', 1, first.partition('orders', 0)!.topicId!);
+  await created.markGuessedStart(10n);
+  expect(created.isStartGuessed).toBe(false);
+  await created.truncateFullyAndStartAt(10n);
+  await first.close();
+
+  const log = (await openDirectory(world)).partition('orders', 1)!;
+
+  expect(log.isStartGuessed).toBe(true);
+  await log.truncateFullyAndStartAt(20n);
+  expect(log.isStartGuessed).toBe(false);
+});

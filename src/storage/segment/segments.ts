@@ -9,7 +9,15 @@ import type { DirectoryHealth } from '../disk/directory-health.ts';
 import type { DiskMonitor } from '../disk/disk-monitor.ts';
 import { syncPartitionMetadata } from '../disk/rewrite-file.ts';
 import { FailedWriteError, fsync, NoSpaceError } from '../format/errors.ts';
-import { deletedSuffix, freshSuffix, logStartSuffix, segmentFileName, swapSuffix, truncatedSuffix } from '../format/file-names.ts';
+import {
+  deletedSuffix,
+  freshSuffix,
+  guessedStartSuffix,
+  logStartSuffix,
+  segmentFileName,
+  swapSuffix,
+  truncatedSuffix,
+} from '../format/file-names.ts';
 import { firstIndexWhere } from '../format/first-index.ts';
 import { type LogConfig, segmentMsOf } from '../format/log-config.ts';
 import { createPartitionMetadata } from '../format/partition-metadata.ts';
@@ -570,6 +578,13 @@ export class Segments {
     this.#logStartOffset = offset;
     this.#logStartEpoch = Math.max(this.#logStartEpoch, epoch);
     this.#assertOrder();
+  }
+
+  /** Tells recovery that the records below an offset may have been lost, not deleted. Durable when the promise resolves. */
+  markGuessedStart(offset: bigint): Promise<void> {
+    this.createFiles();
+    this.#run(() => this.#host.disk.open(`${this.#directory}/${segmentFileName(offset, guessedStartSuffix)}`, 'create').close());
+    return this.#syncDirectory();
   }
 
   /** Leaves evidence that no segment is missing below an offset. The checkpoints may be stale, or may not fit on the disk. */
