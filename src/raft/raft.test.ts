@@ -29,6 +29,23 @@ test('followers can fetch the largest batch that the controller appends: 8 MiB o
   await hosts.until('all records', () => [...hosts.brokers.values()].every(({ committed }) => committed.length === records.length));
 });
 
+test('a log that ends within a batch is no prefix, so it gets no later batches', async () => {
+  const hosts = await startThreeBrokers(1);
+  await hosts.commit('a');
+  const { raft } = hosts.leader!;
+  const { logEndOffset, position } = raft;
+  hosts.leader!.append('b', 'c');
+  await hosts.commit('d');
+
+  const gotBatches: boolean[] = [];
+  for (const [index, endOffset] of [logEndOffset, logEndOffset + 1n].entries()) {
+    void raft.readAfter({ epoch: position.lastEpoch, endOffset }).then(({ length }) => gotBatches.push(length > 0));
+    await hosts.until('the read', () => gotBatches.length > index);
+  }
+
+  expect(gotBatches).toEqual([true, false]);
+});
+
 test('a single broker forms a cluster immediately, and becomes the leader again immediately after a power failure', async () => {
   const hosts = new TestHosts(2);
   const before = hosts.world.nowMs;

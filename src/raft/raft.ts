@@ -332,7 +332,10 @@ export class Raft {
     const { logStartOffset, logEndOffset: upTo } = this.#log;
     if (end.endOffset <= logStartOffset || this.#log.epochs.epochOf(end.endOffset - 1n) !== end.epoch || end.endOffset >= upTo)
       return Buffer.alloc(0);
-    return (await this.#log.read({ fetchOffset: end.endOffset, upTo, maxBytes: 1 << 20 })).records;
+    const { records } = await this.#log.read({ fetchOffset: end.endOffset, upTo, maxBytes: 1 << 20 });
+    // A restored voter may have reused the epoch. Its log can then end within a batch of this one.
+    const [first] = batchesIn(records);
+    return first?.baseOffset === end.endOffset ? records : Buffer.alloc(0);
   }
 
   /** Appends the result of an observer's {@link readAfter}, if this node is still held and has no leader. */
