@@ -61,6 +61,15 @@ const remedies: readonly Remedy[] = [
     },
   },
   {
+    name: 'switched a voter on',
+    advice: /voters must be up; no response from ([^;]+)/,
+    apply({ hosts: { cluster } }, _host, [, addresses]) {
+      const off = cluster.members.filter(({ name, duty }) => duty === 'off' && addresses!.includes(`${name}:`));
+      for (const { name } of off) cluster.setDuty(name, 'member');
+      return off.length > 0;
+    },
+  },
+  {
     name: 'aborted a hanging transaction',
     // `doctor` searches for them, and prints the command.
     advice: /^ready/,

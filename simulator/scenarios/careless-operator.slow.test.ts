@@ -162,3 +162,16 @@ test('a restored voter names quorum recover if one of its voters has a new disk,
   expectNoFailure(result);
   expect(result.counts['times that the operator ran quorum recover']).toBe(1);
 });
+
+test('a broker that is restored from before the retirement of its only voter recovers when that voter starts (C7)', {
+  timeout: 120_000,
+}, async () => {
+  const result = await runSteps(2, [
+    { kind: 'snapshot', hosts },
+    { kind: 'retire', host: 'broker-1', switchesOff: true },
+    { kind: 'work', how: 'kill', hosts: [{ host: 'broker-2', change: restore, downMs: 0 }] },
+  ]);
+
+  expectNoFailure(result);
+  expect(result.counts['times that the operator switched a voter on']).toBe(1);
+});
