@@ -29,7 +29,7 @@ export const testWitnesses: Readonly<Record<string, TestWitness>> = {
     name: 'whose successor lags',
     failsWith: 'AssertionError',
   },
-  'damage-is-not-reported': { file: 'simulator/scenarios/handovers.test.ts', name: 'a damaged leader', failsWith: 'Error' },
+  'damage-is-not-reported': { file: 'simulator/scenarios/handovers.test.ts', name: 'a damaged leader', failsWith: 'AssertionError' },
   'reads-take-all-threads': { file: 'simulator/scenarios/slow-disks.test.ts', name: 'replaying consumers', failsWith: 'AssertionError' },
   'load-counts-as-slow-disk': { file: 'simulator/scenarios/slow-disks.test.ts', name: 'a hot partition', failsWith: 'AssertionError' },
   'other-slow-disks-ignored': { file: 'simulator/scenarios/slow-disks.test.ts', name: 'moves once, returns', failsWith: 'AssertionError' },

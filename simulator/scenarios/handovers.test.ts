@@ -301,11 +301,11 @@ scenario(
     const repair = damagedLogs.repair;
     damagedLogs.repair = () => Promise.reject(new KafkaError('KAFKA_STORAGE_ERROR', 'no room'));
     const writer = new Writer(cluster, { intervalMs: 200 });
-    const from = cluster.world.nowMs;
+    expect(await cluster.fetchOnce(leader, 'orders', 0n)).toBeUndefined();
 
-    expect(await cluster.consumeRecord('orders', 0n)).toBe('a');
+    await cluster.runForMs(4500);
 
-    expect(cluster.world.nowMs - from).toBeLessThan(5000);
+    expect(await cluster.fetchOnce(cluster.leaderOf('orders'), 'orders', 0n)).toBe('a');
     const { leaderEpoch } = cluster.partitionImage('orders');
     await cluster.runForMs(12_000);
     expect(cluster.partitionImage('orders')).toMatchObject({ leaderEpoch, damagedReplicas: [idOf(cluster, leader)] });
