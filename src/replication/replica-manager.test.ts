@@ -241,6 +241,18 @@ describe('topic deletion', () => {
     expect(host.disk.readFile(`${item!.path}/00000000000000000000.log`).includes('kept')).toBe(true);
   });
 
+  test('a log is set aside if rolled-back metadata changes its partition without ever having had this replica (C3)', async () => {
+    const { host, manager } = await startBrokerWithOrdersTopic();
+    await host.finish(manager.partitions.leader('orders', 0).append(batchOf(['kept']), -1, minuteMs).committed!);
+
+    const restarted = await restart(host);
+    restarted.metadata.commit(...topicRecords('bills', billsId, [nodeId]));
+    restarted.metadata.commit(...topicRecords('orders', ordersId, [otherBroker]));
+    await host.finish(restarted.manager.removeDeletedTopics());
+
+    expect(host.directory.setAside.items).toMatchObject([{ partition: 'orders-0' }]);
+  });
+
   test('a deleted topic is removed from disk even if its log is corrupt', async () => {
     const { host, manager } = await startBrokerWithOrdersTopic();
     await host.finish(manager.partitions.leader('orders', 0).append(batchOf(['truncated later']), -1, minuteMs).committed!);

@@ -559,6 +559,8 @@ export class ReplicaManager {
     this.partitions.offline.delete(key);
     const partition = this.partitions.replica(topic.name, image.partition);
     const open = partition?.topicId === topic.id ? partition : undefined;
+    // Metadata that was rolled back may never have had this replica. `removeDeletedTopics` decides on logs that this run has not used.
+    if (open === undefined && failure === undefined) return;
     // The new replicas are copies of the leader, so they lack whatever the leader lacks.
     if (open?.hasUncomparedRecords) {
       const reason = new KafkaError('NOT_LEADER_OR_FOLLOWER', 'the replica was moved before this broker could compare it with the leader');
