@@ -65,6 +65,14 @@ describe('a restart of the whole cluster', () => {
     expect(cluster.partition('orders')).toMatchObject({ leader: 3, isr: [3, 2] });
   });
 
+  test('a small cluster waits for a broker that has registered, so that no record is committed before its log was compared (C1)', () => {
+    const cluster = createReplicatedCluster();
+    cluster.replaceController();
+    registerAgain(cluster, ...ids);
+
+    expect([1, 3, 2].map((id) => cluster.heartbeat(id).isFenced)).toEqual([true, true, false]);
+  });
+
   test('the controller waits at most 1 s for a broker that does not start', () => {
     const cluster = createLargeCluster();
     stopAll(cluster);

@@ -41,16 +41,18 @@ export function findJoiningBrokers(state: ControllerState, now: number): readonl
 
 /**
  * Whether brokers should stay fenced for now, because no broker is running yet, and others are probably still starting. A small cluster
- * waits only for a broker that has led without enough followers. It may have the only copy of records with acks=1.
+ * waits only for brokers that have registered again, and for the last leaders. Any of them may have records that the others lack.
  */
 export function waitsForStartingBrokers(state: ControllerState, now: number): boolean {
   const { image, sessions } = state;
-  if (now - state.startedAt >= maxStartWaitMs) return false;
+  if (now - state.startedAt >= maxStartWaitMs || state.replicaCounts.partitionCount === 0) return false;
   // After a crash of the whole cluster, the brokers are still unfenced in the metadata, but send no heartbeats.
   const isSilent = ({ id, epoch }: BrokerImage) => sessions.metadataOffset(id, epoch) < 0n;
-  const isAwaited = ({ id, epoch, inControlledShutdown }: BrokerImage) =>
-    !sessions.isAboutToBeUnfenced(id, epoch, now) &&
-    (hasManyPartitions(state) ? inControlledShutdown || sessions.isLive(id, epoch, now) : hasLedLast(image, id));
+  const isAwaited = ({ id, epoch, fenced, inControlledShutdown }: BrokerImage) => {
+    if (sessions.isAboutToBeUnfenced(id, epoch, now)) return false;
+    const hasSession = sessions.isLive(id, epoch, now);
+    return hasManyPartitions(state) ? hasSession || inControlledShutdown : (fenced && hasSession) || hasLedLast(image, id);
+  };
   const brokers = image.brokers.all();
   return brokers.every((broker) => broker.fenced || isSilent(broker)) && brokers.some(isAwaited);
 }
