@@ -46,6 +46,8 @@ export function newIncarnationRecords(view: MetadataView, request: BrokerRegistr
 export function hasOlderCopy(known: BrokerImage | undefined, request: BrokerRegistrationRequest): boolean {
   const storedEpoch = request.storedBrokerEpoch >= 0n ? request.storedBrokerEpoch : request.previousBrokerEpoch;
   if (known === undefined || storedEpoch < 0n) return false;
+  // A new disk has the epoch 0, and is no copy.
+  if (storedEpoch === 0n && !request.logDirs.some((id) => known.directories.includes(id))) return false;
   // A broker can crash after its registration, before it has stored the epoch.
   return storedEpoch < known.epoch && !request.laterIncarnationIds.includes(known.incarnationId);
 }

@@ -56,7 +56,8 @@ export class LastRun {
     const isUsedByOther = isForeign || !names.includes(ownFiles.format) || (options.isMigration === true && this.ending === 'unknown');
     this.followsKafka = isUsedByOther || running?.isRecovering === true;
     this.#marker = {
-      brokerEpoch: (running ?? shutdown)?.brokerEpoch ?? -1n,
+      // A copy of a new directory is older than its first registration, so its epoch is not unknown.
+      brokerEpoch: (running ?? shutdown)?.brokerEpoch ?? (partitions.length === 0 && !hasCrashed ? outdatedBrokerEpoch : -1n),
       laterIncarnationIds: [...(running?.laterIncarnationIds ?? []), ...this.#ownIds],
       // If recovery is interrupted, the next start must not know more than this one.
       isRecovering: this.ending === 'unknown' || this.followsKafka || recoveryPoints === undefined,
