@@ -38,3 +38,16 @@ test('a large snapshot is read in many turns of the event loop', async () => {
   expect(read.records).toEqual(records);
   expect(turns).toBeGreaterThan(50);
 });
+
+test('a download whose file has disappeared is not complete, and does not fail', async () => {
+  const id = { endOffset: 30n, epoch: 2 };
+  const world = new SimulatedWorld({ seed: 1 });
+  const { disk } = simulatedPlatform(world, 'one');
+  disk.makeDirectory('/follower');
+  const follower = new SnapshotStore(disk, '/follower', silentLogger);
+
+  follower.writeDownloadedChunk(id, 100, Buffer.from('the rest'));
+
+  expect(await world.finish(follower.completeDownload(id))).toBeUndefined();
+  expect(follower.downloadedBytes(id)).toBe(0);
+});

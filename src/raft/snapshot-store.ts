@@ -1,4 +1,4 @@
-import { type Clock, type Disk, type DiskFile, finishSteps, InFlight, type Logger, type Steps } from '#platform';
+import { type Clock, type Disk, DiskError, type DiskFile, finishSteps, InFlight, type Logger, type Steps } from '#platform';
 import { batchesIn, buildRecordBatch, KafkaError, type RecordBatch } from '#protocol';
 import { buildRaftBatch, encodeControlRecord, readControlBatch, snapshotFooter, snapshotHeader } from './control-records.ts';
 import type { SnapshotId, Voter } from './types.ts';
@@ -134,6 +134,8 @@ export class SnapshotStore {
   /** Writes a fetched chunk to the temporary file. */
   writeDownloadedChunk(id: SnapshotId, position: number, bytes: Buffer): void {
     const path = `${this.#path(id)}.part`;
+    // An earlier download of this snapshot may have ended meanwhile, and taken the file. This one then starts again.
+    if (position > 0 && this.#disk.stat(path) === undefined) return;
     const file = this.#disk.open(path, position === 0 ? 'create' : 'write');
     try {
       file.write([bytes], position);
@@ -143,7 +145,7 @@ export class SnapshotStore {
   }
 
   /**
-   * Verifies a downloaded snapshot and renames it to its final name. If it is corrupt, deletes it and returns undefined. A follower that
+   * Verifies a downloaded snapshot and renames it to its final name. Returns undefined if it is gone, or corrupt and now deleted. A follower that
    * loses its leader and finds it again may call this method twice for the same snapshot. Both calls then return the same result.
    */
   completeDownload(id: SnapshotId): Promise<SnapshotContent | undefined> {
@@ -163,6 +165,7 @@ export class SnapshotStore {
       await this.#renameToFinalName(path, id);
       return content;
     } catch (error) {
+      if (error instanceof DiskError && error.code === 'ENOENT') return undefined;
       if (!(error instanceof KafkaError)) throw error;
       this.#log.warn({ snapshot: snapshotFileName(id), error: error.message }, 'a fetched metadata snapshot is corrupt; fetching it again');
       this.#disk.remove(path);
