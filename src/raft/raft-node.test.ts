@@ -489,3 +489,11 @@ test('a broker persists the cluster id before it persists that the cluster is fo
   const kept = effectTypes(effects).filter((type) => type.startsWith('persist'));
   expect(kept).toEqual(['persistClusterId', 'persistFormation']);
 });
+
+test('a broker that has begun to found a cluster alone finishes that, although it restarts with peers (C7)', () => {
+  const node = new TestNode({ batches: [batch(0n, 1, [1])], clusterId: undefined, peers: [2, 3] });
+
+  node.step({ type: 'tick' });
+
+  expect(node.core.stateName).toBe('leader');
+});

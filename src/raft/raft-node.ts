@@ -64,7 +64,10 @@ export class RaftNode {
     const context = new RaftContext({ ...options, initialVotersCommitted: founded });
     this.#context = context;
     context.now = now;
-    context.formation = new ClusterFormation(context, formation, now);
+    // A broker saves its peers before it votes. So without that file, it has begun to found a cluster alone, and must finish that.
+    const isLoneFounder =
+      formation === undefined && clusterId === undefined && options.voters.latest.map(({ id }) => id).join() === String(context.self.id);
+    context.formation = new ClusterFormation(context, isLoneFounder ? { named: [], founded: false } : formation, now);
     context.transitionTo = {
       unattached: (epoch, electionAt) => this.#becomeUnattached(epoch, electionAt),
       follower: (epoch, leader) => this.#becomeFollower(epoch, leader),
@@ -77,7 +80,7 @@ export class RaftNode {
     const votedFor = election.leaderId === context.self.id ? context.self : election.votedFor;
     const isOnlyVoter = context.electionVoters().length === 1 && context.quorumSize() === 1;
     const holds = isOnlyVoter ? context.config.holdsOnlyVoter : context.config.holdsOtherVoters && founded && clusterId !== undefined;
-    if (holds && !isEmpty && context.canStartElection) context.heldVoters = context.voters.latest;
+    if (holds && !isEmpty && !isLoneFounder && context.canStartElection) context.heldVoters = context.voters.latest;
     const firstElectionAt = now + 100 + context.random.below(Math.max(1, Math.ceil(context.config.electionTimeoutMs / 2)));
     this.#state = new Unattached(context, votedFor, isOnlyVoter || (clusterId === undefined && isEmpty) ? now : firstElectionAt);
     context.current = this.#state;
