@@ -187,7 +187,9 @@ export class PlanRun {
     // With only two voters, both must vote to elect a new controller. A voter with a full or hung disk cannot vote.
     if (topology.brokers.length < 3) return;
     this.#timeline.note(`the disk of ${name} accepts no more writes: ${fault.kind}`);
-    const retryTimeoutMs = FullOrHungDisk.maxBlockedMs * (this.#cluster.controller === name ? 2 : 1);
+    // With flush.mode=os, a hang blocks no write, and may show only in a checkpoint. That has two fsyncs, so the broker waits twice as long.
+    const hasOnlyCheckpoints = this.#plan.configuration.properties['log.flush.mode'] === 'os';
+    const retryTimeoutMs = FullOrHungDisk.maxBlockedMs * (this.#cluster.controller === name || hasOnlyCheckpoints ? 2 : 1);
     const disk = new FullOrHungDisk(this.#cluster, name, fault.kind as 'disk-stall' | 'full-disk');
     await this.#run({ forMs: retryTimeoutMs, until: () => disk.hasRegainedSpace });
     const { blockedPartitions: blocked } = disk;
