@@ -22,6 +22,8 @@ export interface IsrProposal {
   readonly isr: readonly InSyncReplica[];
   /** Set if the proposal ends a handover, and keeps the ISR: the next leader, or -1 to cancel. */
   readonly successor?: number;
+  /** Set if the leader steps down for a replica with a longer log. */
+  readonly lacksRecords?: boolean;
 }
 
 /**
@@ -61,9 +63,9 @@ export class IsrState {
     return this.#maximalIsr;
   }
 
-  propose(leaderEpoch: number, isr: readonly InSyncReplica[], handover: { successor?: number } = {}): IsrProposal {
+  propose(leaderEpoch: number, isr: readonly InSyncReplica[], change: Pick<IsrProposal, 'successor' | 'lacksRecords'> = {}): IsrProposal {
     assert(this.#proposal === undefined, 'only one ISR change may be pending');
-    const proposal = { leaderEpoch, partitionEpoch: this.#committed.partitionEpoch, isr, ...handover };
+    const proposal = { leaderEpoch, partitionEpoch: this.#committed.partitionEpoch, isr, ...change };
     this.#proposal = proposal;
     this.#maximalIsr = [...new Set([...this.#committed.isr, ...isr.map(({ brokerId }) => brokerId)])];
     return proposal;

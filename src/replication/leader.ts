@@ -210,7 +210,8 @@ export class Leader {
     if (this.#replacement === undefined || this.#isr.proposal !== undefined) return undefined;
     const { brokerId, brokerEpoch, at } = this.#replacement;
     if (now - at > this.#context.maxSilenceMs) this.#replacement = undefined;
-    else if (this.#context.mayJoinIsr(brokerId, brokerEpoch)) return this.#isr.propose(this.epoch, [{ brokerId, brokerEpoch }]);
+    else if (this.#context.mayJoinIsr(brokerId, brokerEpoch))
+      return this.#isr.propose(this.epoch, [{ brokerId, brokerEpoch }], { lacksRecords: true });
     return undefined;
   }
 
@@ -238,6 +239,13 @@ export class Leader {
   get hasOnlyCopy(): boolean {
     const followers = [...this.#followers.values()];
     return this.acknowledgedOffset > 0n && followers.length > 0 && followers.every((each) => each.logEndOffset < this.acknowledgedOffset);
+  }
+
+  /** Whether a running follower has not shown its log yet, and is not silent either. */
+  awaitsFirstFetch(now: number): boolean {
+    const isAwaited = ([id, { logEndOffset }]: [number, FollowerProgress]) =>
+      logEndOffset < 0n && !this.#isSilent(id, now) && this.#context.mayJoinIsr(id);
+    return [...this.#followers].some(isAwaited);
   }
 
   /** Whether a follower in the ISR still fetches, so that a handover can succeed. */

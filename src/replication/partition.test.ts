@@ -244,7 +244,10 @@ describe('leadership changes', () => {
     { brokerEpoch: 2n ** 62n, because: 'no broker has registered with it' },
   ])('a fetch with broker epoch $brokerEpoch does not count: $because', async ({ brokerEpoch }) => {
     const host = await Host.start();
-    const partition = host.createPartition((await host.replica()).log, { isRegisteredEpoch: (_, epoch) => epoch === 8n });
+    const partition = host.createPartition((await host.replica()).log, {
+      isRegisteredEpoch: (_, epoch) => epoch === 8n,
+      mayJoinIsr: () => false,
+    });
     await host.finish(partition.becomeLeader({ partition: 0, leaderEpoch: 1, replicas: [nodeId, 2], isr: [nodeId], partitionEpoch: 1 }));
     await host.finish(partition.append(batchOf(['before the reboot']), all, minuteMs).committed!);
     const fetch = { replicaId: 2, currentLeaderEpoch: 1, lastFetchedEpoch: -1, logStartOffset: 0n, session: { lastUsed: 0 } };
@@ -257,6 +260,22 @@ describe('leadership changes', () => {
 
     expect([rejected, logEndOffset]).toEqual(['NOT_LEADER_OR_FOLLOWER', 0n]);
     expect(partition.leader!.progressOf(2)!.logEndOffset).toBe(1n);
+  });
+
+  test('an unverified leader commits nothing new until a running follower has fetched or is silent (C1)', async () => {
+    const host = await Host.start();
+    const partition = host.createPartition((await host.replica()).log, { maxSilenceMs: 3000 });
+    await host.finish(partition.becomeLeader({ partition: 0, leaderEpoch: 1, replicas: [nodeId, 2], isr: [nodeId], partitionEpoch: 1 }));
+    partition.append(batchOf(['first']), 1, minuteMs);
+
+    const highWatermarks = [];
+    for (const ms of [2900, 200]) {
+      await host.advance(ms);
+      partition.tick();
+      highWatermarks.push(partition.highWatermark);
+    }
+
+    expect(highWatermarks).toEqual([0n, 1n]);
   });
 
   test('a closed partition never becomes the leader, and its waiting produce requests fail', async () => {

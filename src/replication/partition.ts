@@ -749,6 +749,8 @@ export class Partition {
     if (this.highWatermark === log.logEndOffset) return;
     const offset = this.#leader?.committedOffset(this.log, this.#now());
     if (offset === undefined || offset <= this.highWatermark || this.#host.highWatermarks?.defers(this)) return;
+    // The first new commit ends a probation, so every running follower must have had its chance to show a longer log (C1).
+    if (this.#trust.state === 'on probation' && offset > this.#leader!.startOffset && this.#leader!.awaitsFirstFetch(this.#now())) return;
     log.highWatermark = offset;
     // Ask again, because the broker may have been paused since the append.
     const readOnly = this.hasWaitingProducers ? this.acknowledgementRefusal : undefined;

@@ -27,6 +27,17 @@ test('a repeated AlterPartition request changes nothing and returns the current 
   expect(cluster.alterPartition('orders', [1, 2, 3])).toMatchObject({ errorCode: 'NONE', isr: [1, 2, 3], partitionEpoch: 0 });
 });
 
+test.each([
+  { lacksRecords: true, elr: [] },
+  { lacksRecords: false, elr: [1, 3] },
+])('after a step-down with lacksRecords=$lacksRecords for an in-sync replica, the ELR is $elr (C1)', ({ lacksRecords, elr }) => {
+  const cluster = createReplicatedCluster();
+
+  cluster.alterPartition('orders', [2], { lacksRecords });
+
+  expect(cluster.partition('orders')).toMatchObject({ leader: 2, isr: [2], elr });
+});
+
 test('after a step-down for a replica that was not eligible, the shorter logs cannot be elected (C1)', () => {
   const cluster = createReplicatedCluster();
   cluster.alterPartition('orders', [1, 2]);

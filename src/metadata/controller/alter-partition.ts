@@ -76,7 +76,8 @@ function changeIsr(
   const target = { isr: isr.map(({ brokerId }) => brokerId), leaderRecoveryState: requested.leaderRecoveryState };
   // A leader steps down for a replica that is not eligible only if the eligible ones lack its records.
   const eligible = [...partition.isr, ...partition.elr];
-  const uncleanReplicas = target.isr.some((id) => eligible.includes(id)) ? [] : eligible;
+  const shorter = requested.lacksRecords ? partition.isr : [];
+  const uncleanReplicas = target.isr.some((id) => eligible.includes(id)) ? shorter : eligible;
   // The end of a handover always increments the partition epoch. A delayed copy of the request would otherwise elect a successor that lags.
   const record = endsHandover(requested)
     ? (changePartition(state, topic, partition, { handedOverTo: requested.successor }) ??

@@ -600,6 +600,7 @@ test('a controller that lost leadership does not confirm an ISR that its success
       leaderRecoveryState: 0,
       partitionEpoch: 0,
       successor: -2,
+      lacksRecords: false,
     };
     const topicId = test.loader.image.topics.byName('orders')!.id;
     const request = { brokerId: 1, brokerEpoch: test.loader.image.brokers.get(1)!.epoch, topics: [{ topicId, partitions: [isrChange] }] };
@@ -628,7 +629,16 @@ test('the preferred replica becomes leader again after leader.imbalance.check.in
   expect(partition()).toMatchObject({ leader: 2, isr: [2] });
   const { leaderEpoch, partitionEpoch } = partition();
   const newIsrWithEpochs = [1, 2].map((brokerId) => ({ brokerId, brokerEpoch: -1n }));
-  const isrChange = { partitionIndex: 0, leaderEpoch, newIsr: [], newIsrWithEpochs, leaderRecoveryState: 0, partitionEpoch, successor: -2 };
+  const isrChange = {
+    partitionIndex: 0,
+    leaderEpoch,
+    newIsr: [],
+    newIsrWithEpochs,
+    leaderRecoveryState: 0,
+    partitionEpoch,
+    successor: -2,
+    lacksRecords: false,
+  };
   const topicId = test.loader.image.topics.byName('orders')!.id;
   const brokerEpoch = test.loader.image.brokers.get(2)!.epoch;
   await test.commitAndWait(

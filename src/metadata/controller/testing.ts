@@ -70,6 +70,7 @@ export interface AlterPartitionChanges {
   readonly partitionEpoch?: number;
   readonly leaderRecoveryState?: number;
   readonly successor?: number;
+  readonly lacksRecords?: boolean;
   /** Broker epochs of the ISR members. Default: the epochs of their current registrations. */
   readonly epochs?: ReadonlyMap<number, bigint>;
   readonly version?: number;
@@ -248,6 +249,7 @@ export class TestCluster {
               leaderRecoveryState: changes.leaderRecoveryState ?? 0,
               partitionEpoch: changes.partitionEpoch ?? partition.partitionEpoch,
               successor: changes.successor ?? -2,
+              lacksRecords: changes.lacksRecords ?? false,
             },
           ],
         },

@@ -62,6 +62,8 @@ export const brokerHeartbeatRequestExtensions = {
 export const alterPartitionRequestExtensions = {
   /** Ends a handover instead of changing the ISR: the in-sync replica that has all records of the leader, or -1 to cancel. */
   successor: int32({ versions: '2+', tag: 10_000, default: -2 }),
+  /** The leader steps down because it lacks records of the new ISR. So do its followers. */
+  lacksRecords: bool({ versions: '2+', tag: 10_001, default: false }),
 };
 
 /** Fields of a Fetch request. */
