@@ -85,17 +85,16 @@ describe.runIf(consumerProtocol !== undefined)("consumer groups of Apache Kafka'
       await clientGroup.waitUntilAllRead();
       await clientGroup.members[0]!.stop();
 
+      const commit = `{"type":"1","data":{"group":"${clientGroup.group}","topic":"${clientGroup.topic}","partition":7}}`;
       let dumped = '';
-      for (const id of cluster.brokers!.ids) {
-        const found = await runSuccessfully('sh', [
-          '-c',
-          `find ${cluster.brokers!.dataDirectoryOf(id)} -path '*__consumer_offsets*.log' -size +0`,
-        ]);
+      // Small batches are durable in the journal, and reach their log file a little later.
+      await until(async () => {
+        const found = await runSuccessfully('find', [cluster.brokers!.directory, '-path', '*__consumer_offsets*.log', '-size', '+0']);
         const files = found.trim().split('\n').filter(Boolean);
-        if (files.length > 0) dumped += await tools.succeed('dumpLog', ['--offsets-decoder', '--print-data-log', '--files', files.join()]);
-      }
+        if (files.length > 0) dumped = await tools.succeed('dumpLog', ['--offsets-decoder', '--print-data-log', '--files', files.join()]);
+        return dumped.includes(commit);
+      });
 
-      expect(dumped).toContain(`{"type":"1","data":{"group":"${clientGroup.group}","topic":"${clientGroup.topic}","partition":7}}`);
       expect(dumped).toMatch(/"version":"[34]","data":\{"offset":10,"leaderEpoch":0,"metadata":""/);
       expect(dumped).toContain(`{"type":"2","data":{"group":"${clientGroup.group}"}}`);
       expect(dumped).toMatch(/"protocolType":"consumer","generation":1,"protocol":"range"/);
