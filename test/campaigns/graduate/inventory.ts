@@ -90,7 +90,8 @@ export function compareInventories(before: Inventory, after: Inventory): string[
 async function ownSettings(cluster: Cluster, kind: 'topic' | 'broker', name: string): Promise<Record<string, string | null>> {
   const source = kind === 'topic' ? 'topic' : 'all brokers';
   const settings = (await describeSettings(cluster, { kind, name })).filter((setting) => setting.source === source);
-  return Object.fromEntries(settings.map((setting) => [setting.name, setting.value]));
+  // Apache Kafka keeps our own settings, but hides the values of those that it does not know.
+  return Object.fromEntries(settings.map((setting) => [setting.name, setting.name.startsWith('cluster.init.') ? null : setting.value]));
 }
 
 /** The bytes of all batches as they are on the disk, including control batches, with the offsets that clients see. */
