@@ -358,7 +358,13 @@ export class SimulatedCluster {
   flipLastBit(name: string, where: number): string | undefined {
     const { disk } = this.world.node(name);
     const files = disk.stat(dataDirectory) === undefined ? [] : findSyncedLogFiles(disk);
-    const whole = files.filter(({ path, size }) => disk.stat(path)!.size === size);
+    // No repair can bring back the only copy of an uncommitted batch.
+    const onlyHere = (this.broker(name)?.partitions.all() ?? []).filter(
+      ({ leader, log }) => leader && log.highWatermark < log.logEndOffset,
+    );
+    const whole = files.filter(
+      ({ path, size }) => disk.stat(path)!.size === size && !onlyHere.some((each) => path.includes(`/${each.name}/`)),
+    );
     const file = whole[Math.floor(where * whole.length)];
     return file === undefined ? undefined : this.#flipBitIn(name, file, file.size - 1);
   }
