@@ -359,12 +359,10 @@ export class SimulatedCluster {
     const { disk } = this.world.node(name);
     const files = disk.stat(dataDirectory) === undefined ? [] : findSyncedLogFiles(disk);
     // No repair can bring back the only copy of an uncommitted batch.
-    const onlyHere = (this.broker(name)?.partitions.all() ?? []).filter(
-      ({ leader, log }) => leader && log.highWatermark < log.logEndOffset,
-    );
-    const whole = files.filter(
-      ({ path, size }) => disk.stat(path)!.size === size && !onlyHere.some((each) => path.includes(`/${each.name}/`)),
-    );
+    const others = this.names.filter((other) => other !== name).map((other) => this.world.node(other).disk);
+    const durable = others.flatMap((other) => other.files().map(({ path, syncedBytes }) => other.contentOf(path).subarray(0, syncedBytes)));
+    const hasCopy = (path: string) => durable.some((bytes) => bytes.includes(disk.contentOf(path).subarray(-64)));
+    const whole = files.filter(({ path, size }) => disk.stat(path)!.size === size && hasCopy(path));
     const file = whole[Math.floor(where * whole.length)];
     return file === undefined ? undefined : this.#flipBitIn(name, file, file.size - 1);
   }
