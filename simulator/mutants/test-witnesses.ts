@@ -33,7 +33,7 @@ export const testWitnesses: Readonly<Record<string, TestWitness>> = {
   'reads-take-all-threads': { file: 'simulator/scenarios/slow-disks.test.ts', name: 'replaying consumers', failsWith: 'AssertionError' },
   'load-counts-as-slow-disk': { file: 'simulator/scenarios/slow-disks.test.ts', name: 'a hot partition', failsWith: 'AssertionError' },
   'other-slow-disks-ignored': { file: 'simulator/scenarios/slow-disks.test.ts', name: 'moves once, returns', failsWith: 'AssertionError' },
-  // In a cluster, the step-down for a longer log hides this bug.
+  // In a cluster, the leader steps down for a longer log, which hides this bug.
   'loss-per-broker': {
     file: 'src/storage/recovery/missing-files.test.ts',
     name: 'counts as a loss of that partition',

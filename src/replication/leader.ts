@@ -222,7 +222,8 @@ export class Leader {
     const handover = (this.#handover ??= new Handover(now));
     const successors = urgency === 'stop' ? this.isr.filter((id) => this.#followers.has(id)) : [this.#plan!.successor!];
     const successor = successors.find((id) => this.isr.includes(id) && this.#hasAllRecords(id, log));
-    const lagMs = successor === undefined ? (this.#followers.get(successors[0]!)?.lagMs(log.logEndOffset, now) ?? Infinity) : 0;
+    const progress = this.#followers.get(successors[0]!);
+    const lagMs = successor === undefined ? (progress?.lagMs(log.logEndOffset, now) ?? Number.POSITIVE_INFINITY) : 0;
     const isIdle = this.proposal === undefined;
     const canPropose = isIdle && successor !== undefined;
     handover.advance({ urgency, lagMs, canPropose, isDrained: this.isDrained(log), hasWaitingProducers }, now);

@@ -54,7 +54,7 @@ export class DiskComparison {
   /** When each broker has last lost its mark. A disk that is fast only without load would take its leaders back every minute. */
   readonly #clearedAt = new Map<number, number>();
 
-  /** Notes the fsync time in a heartbeat. @returns the mark of the sender, or the end of another broker's mark that is in its way */
+  /** Notes the fsync time in a heartbeat. @returns the sender's mark, or another broker's mark that must be cleared first */
   report(image: MetadataImage, broker: BrokerImage, syncMs: number | undefined, now: number): Mark {
     const peers = image.brokers.all().filter(({ id }) => id !== broker.id);
     // Old measurements can only clear a mark, so that a broker also returns while its peers are idle.
