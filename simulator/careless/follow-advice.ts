@@ -53,9 +53,9 @@ const remedies: readonly Remedy[] = [
   },
   {
     name: 'switched a broker on',
-    advice: /brokers? ([\d, ]+) (?:is|are) fenced/,
-    apply({ hosts: { cluster } }, _host, [, ids]) {
-      const off = cluster.members.filter(({ nodeId, duty }) => duty === 'off' && ids!.includes(String(nodeId)));
+    advice: /broker (\d+) is fenced/,
+    apply({ hosts: { cluster } }, _host, [, id]) {
+      const off = cluster.members.filter(({ nodeId, duty }) => duty === 'off' && id === String(nodeId));
       for (const { name } of off) cluster.setDuty(name, 'member');
       return off.length > 0;
     },
@@ -105,10 +105,10 @@ const remedies: readonly Remedy[] = [
 /** What each broker has printed when it stopped, or says at /readyz. */
 export function readMessages({ hosts }: Tools): [host: string, message: string][] {
   return hosts.cluster.switchedOn.map((host) => {
-    const status = hosts.cluster.broker(host)?.status;
-    if (status === undefined) return [host, hosts.refusals.get(host) ?? ''];
-    const { ready, why } = status.readiness();
-    return [host, ready ? `${why}; ${status.health().trouble ?? ''}` : why];
+    const broker = hosts.cluster.broker(host);
+    if (broker === undefined) return [host, hosts.refusals.get(host) ?? ''];
+    const { ready, why } = broker.status.readiness();
+    return [host, ready ? `${why}; ${broker.health.trouble ?? ''}` : why];
   });
 }
 

@@ -62,7 +62,7 @@ export class Deployment {
     const { broker } = this.running.get(host) ?? {};
     if (broker === undefined) return this.#refusals.get(host) ?? '';
     const { status, monitor } = broker.backup;
-    return [broker.status.health().trouble, status?.problem, (await monitor.measureBacklog()).problem].filter(Boolean).join('; ');
+    return [broker.health.trouble, status?.problem, (await monitor.measureBacklog()).problem].filter(Boolean).join('; ');
   }
 
   /** Pauses all processes. @returns a function that resumes them */

@@ -24,7 +24,7 @@ scenario('brokers that have swapped their addresses name the cause, and recover 
 
   const cause = `broker-3:9092 resolved to ${dns.addressOf('broker-2')}, where broker 2 answered instead of broker 3`;
   expect(readinessOf(cluster, 'broker-2').why).toContain(cause);
-  expect(cluster.cluster.broker('broker-1')!.status.health().trouble).toContain(cause);
+  expect(cluster.cluster.broker('broker-1')!.health.trouble).toContain(cause);
   expect(logOf(cluster)).toContain(`cannot connect to another broker, will retry: ${cause}`);
   expect(logOf(cluster)).not.toContain('quorum recover');
 

@@ -10,7 +10,7 @@ import type { ScenarioCluster } from './scenario-cluster.ts';
 
 const three = { brokers: 3, seeds: 1 };
 const withBucket = { brokers: 1, seeds: 1, bucket: {}, properties: { 'bucket.upload.interval.ms': '400' } };
-const troubleOf = (cluster: ScenarioCluster, name: string) => String(cluster.cluster.broker(name)!.status.health().trouble);
+const troubleOf = (cluster: ScenarioCluster, name: string) => String(cluster.cluster.broker(name)!.health.trouble);
 const logOn = (cluster: ScenarioCluster, name: string, topic = 'orders') =>
   cluster.cluster.broker(name)!.telemetry.services.logDirectory.partition(topic, 0)!;
 const isRepaired = (cluster: ScenarioCluster) => cluster.names.every((name) => !troubleOf(cluster, name).includes('damaged'));

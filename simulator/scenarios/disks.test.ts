@@ -58,7 +58,7 @@ scenario(
 
     expect(await writeToAllPartitions(cluster)).toBeLessThan(1000);
     await cluster.waitUntil(() => !leadersOfOrders(cluster).includes(name), undefined, 1000);
-    expect(cluster.cluster.broker(name)!.status.health().trouble).toContain('is full');
+    expect(cluster.cluster.broker(name)!.health.trouble).toContain('is full');
 
     disk.setFreeBytes(undefined);
     await cluster.waitUntil(() => areAllReplicasInSync(cluster));

@@ -10,7 +10,7 @@ const brokerProperties = { 'broker.session.timeout.ms': '2000', 'replica.lag.tim
 function isVoterAndInSync(cluster: ScenarioCluster, name: string): boolean {
   const broker = cluster.cluster.broker(name);
   if (broker?.status.readiness().ready !== true) return false;
-  const { partitionsNotInSync, votes } = broker.status.health();
+  const { partitionsNotInSync, votes } = broker.health.counts();
   return votes && partitionsNotInSync === 0;
 }
 

@@ -30,13 +30,13 @@ const isrSize = (cluster: ScenarioCluster) => cluster.partitionImage('orders').i
 async function slowDownLeader(cluster: ScenarioCluster, syncMs: number, configs = {}): Promise<string> {
   await cluster.createTopic('orders', { configs });
   const name = cluster.leaderOf('orders');
-  const { status } = cluster.cluster.broker(cluster.followersOf('orders')[0]!)!;
+  const { health } = cluster.cluster.broker(cluster.followersOf('orders')[0]!)!;
   await write(cluster);
   // The first writes of a journal take several fsyncs each, so a very slow disk would count as hung.
   await write(cluster);
   await cluster.runForMs(2000);
   cluster.world.node(name).disk.stallNext('sync', syncMs, { times: Number.POSITIVE_INFINITY });
-  await writeUntil(cluster, 30_000, () => status.health().trouble?.includes('has a slow disk') === true);
+  await writeUntil(cluster, 30_000, () => health.trouble?.includes('has a slow disk') === true);
   return name;
 }
 

@@ -16,6 +16,8 @@ import { createBackup } from './bucket/index.ts';
 import { sendTieredStart } from './bucket/tiering.ts';
 import { createFeatures, type Features } from './features.ts';
 import { GoalService } from './goals/goal-runner.ts';
+import { ClusterHealth } from './health/cluster-health.ts';
+import { LocalHealth } from './health/local-health.ts';
 import { createHttpBackend } from './http-backend.ts';
 import { ClientAddresses } from './listeners/client-addresses.ts';
 import { findListenersOnlyForBrokers } from './listeners/listeners.ts';
@@ -66,6 +68,7 @@ export class Broker {
   readonly backup: BackupService;
   /** Readiness and health of this broker and its cluster, with the reasons for problems. */
   readonly status: BrokerStatus;
+  readonly health: LocalHealth;
   /** Public for tests. */
   readonly raft: Raft;
   /** Public for tests. */
@@ -263,6 +266,16 @@ export class Broker {
     this.backup = backup;
     status.backup = backup;
 
+    this.health = new LocalHealth({ ...parts, nodeId, clock, replicaManager, status, image });
+    const health: ClusterHealth = new ClusterHealth({
+      local: this.health,
+      status,
+      clock,
+      cluster: () => this.cluster,
+      readReport: (brokerId, name, query) => activity.readReport(brokerId, name, query),
+      hasGroups: () => features.groups.runtime.readLoadedCores((coordinator) => coordinator.snapshot()).flat().length > 0,
+    });
+
     // These parts get each metadata image before the features.
     loader.onImage((applied) => quotas.apply(applied));
     loader.onImage((applied, delta) => replicaManager.apply(applied, delta));
@@ -297,6 +310,7 @@ export class Broker {
       certificates: options.certificates,
       activity: { report: (name, query) => activity.reports.report(name, query) },
       groupHistories,
+      health,
       hasBrokerSession: () => status.hasBrokerSession,
       firstOffsetOf: options.firstOffsetOf,
       allocateProducerIds: () => allocateProducerIdBlock(channel, { brokerId: nodeId, brokerEpoch: membership.brokerEpoch }),
@@ -334,7 +348,7 @@ export class Broker {
       changes,
       servers,
       state: () => status.state,
-      clusterWarnings: () => status.clusterWarnings(),
+      health,
     });
     this.telemetry = telemetry;
     this.cluster = new LocalCluster({
@@ -362,6 +376,7 @@ export class Broker {
         authorizer,
         status,
         safeToStop,
+        localHealth: this.health,
         schemas: features.schemas,
         telemetry,
         readReport: activity.readReport,
@@ -399,7 +414,7 @@ export class Broker {
     const { log, configs, settings, logDirectory } = this.#parts;
     clock.after(checksumLoadDelayMs, () => void loadCrc32c());
     this.raft.start();
-    this.#membership.start();
+    this.#membership.start(() => this.health.trouble);
     this.#history.start();
     this.backup.monitor.start();
     logDirectory.startHousekeeping({

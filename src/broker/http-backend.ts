@@ -3,6 +3,7 @@ import type { ActivityReports } from '#protocol/extensions/broker-report.ts';
 import type { Authorizer } from '#security';
 import type { CallerIdentity } from '#transport';
 import type { ReportReader } from './activity/report-request.ts';
+import type { LocalHealth } from './health/local-health.ts';
 import type { AdvertisedCluster } from './membership/advertised-controller.ts';
 import type { BrokerStatus } from './membership/broker-status.ts';
 import type { SafeToStop } from './membership/safe-to-stop.ts';
@@ -17,6 +18,7 @@ interface BackendParts {
   readonly authorizer: Authorizer;
   readonly status: BrokerStatus;
   readonly safeToStop: SafeToStop;
+  readonly localHealth: LocalHealth;
   readonly schemas: SchemaService;
   readonly telemetry: Telemetry;
   readonly readReport: ReportReader;
@@ -32,6 +34,7 @@ export function createHttpBackend({
   authorizer,
   status,
   safeToStop,
+  localHealth,
   schemas,
   telemetry,
   readReport,
@@ -61,7 +64,7 @@ export function createHttpBackend({
       isOnlyForBrokers,
       addressOf: advertised.addressOf,
       hasController: () => status.hasController,
-      health: () => status.health(),
+      readHealth: async (waitMs: number) => ({ ...(await telemetry.health.read(waitMs)), counts: localHealth.counts() }),
       findProbeFailure: () => status.findProbeFailure(),
       catchUp: status.catchUp,
       findStopObstacles: () => safeToStop.findObstacles(),

@@ -20,6 +20,7 @@ import type { FetchSessions } from './fetch/fetch-sessions.ts';
 import type { FetchWaits } from './fetch/fetch-waits.ts';
 import type { GoalService } from './goals/goal-runner.ts';
 import type { GroupService, GroupServiceOptions } from './groups/group-service.ts';
+import type { HealthSource } from './health/health-source.ts';
 import type { AdvertisedCluster } from './membership/advertised-controller.ts';
 import type { DeadBrokerDetector } from './membership/dead-broker-detector.ts';
 import type { IdentityCheck } from './membership/identity-check.ts';
@@ -63,6 +64,7 @@ export interface BrokerServices extends AdvertisedCluster, Pick<GroupServiceOpti
   readonly certificates?: ClusterCertificates | undefined;
   readonly activity: ReportSource;
   readonly groupHistories: GroupHistories;
+  readonly health: Pick<HealthSource, 'read'>;
   /** Whether this broker's session with the controller is still active. */
   readonly hasBrokerSession: () => boolean;
   /** Requests a block of producer ids from the controller. */

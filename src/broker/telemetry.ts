@@ -1,4 +1,4 @@
-import type { ClusterWarning, ControllerService, EffectiveConfigs, MetadataImage } from '#metadata';
+import type { ControllerService, EffectiveConfigs, MetadataImage } from '#metadata';
 import type { Clock } from '#platform';
 import type { Raft } from '#raft';
 import type { LocalPartitions } from '#replication';
@@ -8,6 +8,7 @@ import type { KafkaServer, MemoryBudget } from '#transport';
 import type { BackupService } from './bucket/backup-service.ts';
 import type { ClientMetrics } from './client-metrics/client-metrics.ts';
 import type { GroupService } from './groups/group-service.ts';
+import type { HealthSource } from './health/health-source.ts';
 import type { ClientQuotas } from './quotas/client-quotas.ts';
 import type { MetadataChangeCounter } from './replicas/metadata-change-counter.ts';
 import type { RequestLatencies } from './requests/request-latencies.ts';
@@ -46,7 +47,7 @@ export interface Telemetry {
     readonly certificateExpiry: readonly (readonly [listener: string, expiresAt: number])[];
   };
   readonly state: 'starting' | 'running' | 'stopping';
-  clusterWarnings(): readonly ClusterWarning[];
+  readonly health: HealthSource;
 }
 
 /** Creates the telemetry of a broker. Its values are computed when metrics are collected. */
@@ -56,7 +57,7 @@ export function createTelemetry({
   servers,
   state,
   ...parts
-}: Pick<Telemetry, 'requestTimes' | 'changes' | 'clusterWarnings'> & {
+}: Pick<Telemetry, 'requestTimes' | 'changes' | 'health'> & {
   readonly services: Omit<MeasuredServices, 'image'>;
   readonly servers: readonly KafkaServer[];
   image(): MetadataImage;

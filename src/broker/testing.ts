@@ -317,6 +317,7 @@ export class TestBroker {
       stateMemory: options.memory ?? new StateMemory(),
       brokerAuthenticator: brokers,
       activity: this.activity,
+      health: { read: async () => ({ controllerId: null, problems: [] }) },
       groupHistories: this.groupHistories,
       hasBrokerSession: () => this.hasBrokerSession,
       allocateProducerIds: options.allocate ?? (async () => ({ first: (nextBlock += 1000n), length: 1000 })),

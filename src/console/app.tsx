@@ -8,6 +8,7 @@ import { ThemeSwitch } from './components/theme-switch.tsx';
 import { Toasts } from './components/toasts.tsx';
 import { pathPrefix } from './connection/base-url.ts';
 import { BrokerBanner } from './connection/broker-banner.tsx';
+import { HealthContext, usePolledHealth } from './connection/health.tsx';
 import iconUrl from './icon.svg';
 import { LoginDialog } from './login/login-dialog.tsx';
 import { UserMenu } from './login/user-menu.tsx';
@@ -64,6 +65,7 @@ export function App(): JSX.Element {
 }
 
 function Shell({ page, parts, isUnknown }: { page: Page | undefined; parts: readonly string[]; isUnknown: boolean }): JSX.Element {
+  const { data: health, error } = usePolledHealth();
   return (
     <div class="shell">
       <a class="skip-link" href="#content">
@@ -71,8 +73,10 @@ function Shell({ page, parts, isUnknown }: { page: Page | undefined; parts: read
       </a>
       <Sidebar current={page} />
       <main id="content" tabIndex={-1}>
-        <BrokerBanner />
-        {page !== undefined && <LoadedPage key={page.name} page={page} parts={parts} />}
+        <HealthContext.Provider value={health}>
+          <BrokerBanner error={error} />
+          {page !== undefined && <LoadedPage key={page.name} page={page} parts={parts} />}
+        </HealthContext.Provider>
         {isUnknown && <p class="empty">This page does not exist.</p>}
       </main>
       <LoginDialog />

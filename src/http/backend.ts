@@ -1,4 +1,5 @@
 import type { Cluster, KnownBroker } from '#client';
+import type { Problem } from '#metadata';
 import type { MetricsSource } from '#metrics';
 import { type Address, formatAddress } from '#platform';
 import type { AclOperation, Resource } from '#protocol';
@@ -67,7 +68,8 @@ export interface BrokerInfo {
   addressOf(brokerId: number, local?: Address): Address | undefined;
   /** Whether the cluster has an active controller, as far as this broker knows. */
   hasController(): boolean;
-  health(): BrokerHealth;
+  /** The verdict on health, with the numbers for /readyz. @param waitMs how long to wait for other brokers */
+  readHealth(waitMs: number): Promise<{ readonly problems: readonly Problem[]; readonly counts: object }>;
   /** Why /readyz fails, and the `status` in its response; undefined if it passes. */
   findProbeFailure(): { status: string; why: string } | undefined;
   /** The first catch-up of this broker after its start. */
@@ -112,17 +114,6 @@ export interface QuotaClient {
   readonly principal: Principal;
   readonly clientId: string | null;
   readonly brokerId: undefined;
-}
-
-/** Problems of the cluster. GET /readyz also shows the other fields that the broker returns. */
-export interface BrokerHealth {
-  /** Describes all problems; undefined if the cluster is healthy. */
-  readonly trouble: string | undefined;
-  readonly partitionsWithoutLeader: number;
-  readonly partitionsBelowMinIsr: number;
-  readonly partitionsUnderReplicated: number;
-  /** Risks that cause no outage yet, each with its fix. They contain no topic names. */
-  readonly warnings: readonly string[];
 }
 
 /** Why the running brokers of a partition may be unable to serve it. */

@@ -2,6 +2,7 @@
 
 import { type Cluster, type ClusterMetadata, type KnownPartition, type KnownTopic, type Recipient, readMetadata } from '#client';
 import { TickClock } from '#client/testing.ts';
+import type { Problem } from '#metadata';
 import type { Clock } from '#platform';
 import { type Api, batchesIn, type ErrorName, expectedEndOffsetOf, RecordBatch, type RequestInput, type ResponseOf } from '#protocol';
 import type { CreateTopicsRequest } from '#protocol/apis/create-topics.ts';
@@ -56,16 +57,7 @@ export class FakeBackend implements HttpBackend, Cluster {
   lag: string | undefined;
   isCatchUpStuck = false;
   stopObstacles: Awaited<ReturnType<BrokerInfo['findStopObstacles']>> = [];
-  missing = {
-    trouble: undefined as string | undefined,
-    brokersOutOfService: [],
-    partitionsWithoutLeader: 0,
-    partitionsBelowMinIsr: 0,
-    partitionsUnderReplicated: 0,
-    votes: true,
-    partitionsNotInSync: 0,
-    warnings: [] as string[],
-  };
+  problems: Problem[] = [];
   /** Error code that InitProducerId returns instead of a producer id. */
   producerIdError: ErrorName | undefined;
   /** Number of producer ids allocated so far. */
@@ -126,7 +118,7 @@ export class FakeBackend implements HttpBackend, Cluster {
     addressOf: (id) => this.metadata.brokers.get(id)?.endpoints[0],
     hasController: () => this.hasController,
     findProbeFailure: () => (this.lag === undefined || this.isCatchUpStuck ? undefined : { status: 'catching-up', why: this.lag }),
-    health: () => this.missing,
+    readHealth: async (_waitMs) => ({ problems: this.problems, counts: { votes: true, partitionsNotInSync: 0 } }),
     catchUp: { explain: () => this.lag },
     findStopObstacles: async () => this.stopObstacles,
     replicaStatus: () => ({ minInsyncReplicas: this.minInsync, replaced: this.brokersWithNewDirectory, corrupt: [] }),

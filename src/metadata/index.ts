@@ -82,13 +82,24 @@ export { planMoves } from './goals/plan-moves.ts';
 export { measureProgress, type OpenMove, type Progress } from './goals/progress.ts';
 export { chooseVoters, nextVoterChange, type QuorumLayout, type QuorumMember } from './goals/voters.ts';
 export {
+  AffectedPartitions,
+  adviceOnDisk,
   adviseOnVoters,
-  type ClusterWarning,
   countSpareVoters,
-  findLayoutWarnings,
-  findQuorumWarnings,
-  warningKinds,
-} from './goals/warnings.ts';
+  judgeCluster,
+  judgeLayout,
+  PartitionHealth,
+} from './health/judge-cluster.ts';
+export {
+  describeKind,
+  describeTrouble,
+  healthLevels,
+  levelOf,
+  mergeProblems,
+  type Problem,
+  problemKinds,
+  withoutNames,
+} from './health/problem.ts';
 export { findAcls } from './image/acl-filter.ts';
 export { type AccessControlEntry, type AclImage, Acls, aclNameOf } from './image/acls.ts';
 export {

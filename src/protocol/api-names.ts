@@ -113,6 +113,7 @@ export type PrivateApiName =
   | 'DescribeClusterGoals'
   | 'DescribeBackup'
   | 'DescribeGroupHistory'
+  | 'DescribeHealth'
   | 'RestoreRecords'
   | 'AwaitBackup'
   | 'RaiseTieredStart'

@@ -64,6 +64,8 @@ export class BrokerActivity {
         return telemetry.services.quotas.throttledConsumers().map((each) => ({ ...each, brokerId: telemetry.services.nodeId }));
       case 'backup':
         return telemetry.services.backup.monitor.measureBacklog();
+      case 'problems':
+        return telemetry.health.report();
       case 'shareGroups':
         return shareSessions.groupsInUse();
       case 'fetches':

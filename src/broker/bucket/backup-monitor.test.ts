@@ -30,10 +30,10 @@ test('without a restore point, a broker logs its backlog and the forecast for it
   monitor.start();
 
   await world.run({ forMs: 60_000 });
-  expect([monitor.summarize().state, monitor.warnings()]).toEqual(['starting', []]);
+  expect([monitor.summarize().state, monitor.findProblems()]).toEqual(['starting', []]);
   await world.run({ forMs: 400_000 });
 
-  expect(monitor.warnings()).toMatchObject([{ kind: 'backup-stale' }]);
+  expect(monitor.findProblems()).toMatchObject([{ kind: 'backup-stale' }]);
   expect(JSON.stringify(broker.lines).match(/This broker has [^"]+/g)).toEqual([
     expect.stringMatching(/has 10.1 KiB to upload. At the recent rate, its disk is full in 58 min/),
     expect.stringMatching(/full in 53 min/),

@@ -1,6 +1,6 @@
 import type { UploaderStatus } from '#bucket';
 import type { Cluster } from '#client';
-import type { ClusterWarning, ConfigName, EffectiveConfigs, MetadataImage } from '#metadata';
+import type { ConfigName, EffectiveConfigs, MetadataImage, Problem } from '#metadata';
 import { formatBytes, formatDuration } from '#notation';
 import { background, type Clock, ignoreError, type Logger, type Timer } from '#platform';
 import type { ResponseInput } from '#protocol';
@@ -47,7 +47,7 @@ export interface BackupMonitorOptions {
 }
 
 /**
- * Decides whether the backup is current, for DescribeBackup, the warnings and the metrics.
+ * Decides whether the backup is current, for DescribeBackup, the verdict on health and the metrics.
  *
  * Each broker with a bucket asks the controller regularly. So it can warn about its own disk. As a new controller, it also still knows the
  * restore points while the bucket is unreachable.
@@ -86,24 +86,20 @@ export class BackupMonitor {
     return withState(ageMs === undefined ? 'starting' : 'current');
   }
 
-  /** Everyone may read the warnings, so they name neither the bucket nor the problem. */
-  warnings(): ClusterWarning[] {
-    if (this.#options.location === undefined) return [];
-    const { state, ageMs, damageCount } = this.summarize();
+  /** The problems of the backup. Only the uploader knows why it is stale. */
+  findProblems(): Problem[] {
+    const { state, ageMs, problem, damageCount } = this.summarize();
     const advice = 'Run `kafka-lite-cluster backup status`.';
-    return [
-      ...(state === 'stale' ? [{ kind: 'backup-stale', problem: describeAge(ageMs), advice } as const] : []),
-      ...(damageCount > 0 ? [{ kind: 'backup-damaged', problem: 'the backup has missing or damaged objects', advice } as const] : []),
-    ];
+    const problems: Problem[] = [];
+    if (state === 'stale') problems.push({ kind: 'backup-stale', text: `${describeAge(ageMs)}${problem ? `: ${problem}` : ''}`, advice });
+    if (damageCount > 0) problems.push({ kind: 'backup-damaged', text: 'the backup has missing or damaged objects', advice });
+    return problems;
   }
 
-  /** Says why the backup has stopped, or would stop with this broker as the controller. Everyone may read it. */
-  trouble(): string | undefined {
-    const { location, ownProblem } = this.#options;
-    if (location === undefined) return undefined;
-    const advice = 'run `kafka-lite-cluster backup status`';
-    if (this.summarize().state === 'stale') return `the backup has stopped: ${advice}`;
-    return ownProblem() && `this broker cannot read the backup of its cluster: ${advice}`;
+  /** Says why the backup would stop with this broker as the controller. */
+  explainUnreadable(): string | undefined {
+    const problem = this.#options.ownProblem();
+    return problem && `this broker ${problem}. Check its --bucket and --bucket-key-file, and run \`kafka-lite-cluster backup status\``;
   }
 
   async measureBacklog(): Promise<BackupBacklog> {

@@ -145,9 +145,9 @@ export class BackupService {
     return this.#displacement && `this cluster ${this.#displacement}. Run \`kafka-lite-cluster backup status\``;
   }
 
-  /** The most urgent problem with the bucket. Everyone may read it. */
+  /** The most urgent problem of this broker with its bucket. */
   get trouble(): string | undefined {
-    return this.displacement ?? this.#lease?.refusal ?? this.monitor.trouble() ?? this.#lease?.trouble;
+    return this.displacement ?? this.#lease?.refusal ?? this.monitor.explainUnreadable() ?? this.#lease?.trouble;
   }
 
   /** Why this broker accepts no records for a partition that it leads. A stopping broker still acknowledges those that it has appended. */

@@ -1,41 +1,19 @@
-import {
-  type ClusterWarning,
-  currentLayout,
-  type EffectiveConfigs,
-  findLayoutWarnings,
-  findQuorumWarnings,
-  isRetired,
-  type MetadataImage,
-} from '#metadata';
+import { type EffectiveConfigs, isRetired, type MetadataImage } from '#metadata';
 import { type Clock, formatAddress, sleep } from '#platform';
-import { asSentence } from '#protocol';
 import { defaultRaftConfig, type Raft } from '#raft';
-import { certificateAdvice, describeExpiry } from '#security';
 import type { LogDirectory } from '#storage';
-import type { KafkaServer } from '#transport';
 import type { BackupService } from '../bucket/backup-service.ts';
 import type { Telemetry } from '../telemetry.ts';
 import type { CatchUp } from './catch-up.ts';
-import { type ClusterHealth, checkClusterHealth } from './cluster-health.ts';
 import type { DiskReport } from './disk-report.ts';
 import { type BrokerLifecycle, explainRetirement } from './lifecycle.ts';
-import { oncePerImage } from './once-per-image.ts';
-import {
-  adviseOnSilentVoters,
-  countPartitionsNotInSync,
-  describeMissingVoters,
-  explainLostMajority,
-  findDownVoters,
-  type QuorumStatus,
-} from './quorum-status.ts';
+import { adviseOnSilentVoters, explainLostMajority } from './quorum-status.ts';
 import type { StallDetector } from './stall-detector.ts';
 
 export interface BrokerStatusOptions {
   readonly nodeId: number;
   /** Number of brokers in the cluster according to --peers, including this broker if it can vote. */
   readonly brokerCount: number;
-  readonly clock: Clock;
-  readonly servers: readonly KafkaServer[];
   readonly raft: Raft;
   readonly configs: EffectiveConfigs;
   readonly logDirectory: LogDirectory;
@@ -51,18 +29,14 @@ export interface BrokerStatusOptions {
   /** See Membership.whenRunning. */
   isRunning(): boolean;
   isStopping(): boolean;
-  /** See RangeRepairs.describe. */
-  describeDamage?(): string | undefined;
   /** See ReplicaManager.isReplicating. */
   isReplicating(): boolean;
-  /** See ReplicaManager.describeRecordsMissingOnLeaders. */
-  describeMissingRecords?(): string | undefined;
 }
 
 const { formationGraceMs } = defaultRaftConfig;
 const noControllerMessage = 'the cluster has no controller: a majority of its voters must be up';
 
-/** Readiness of this broker and health of the cluster, for /readyz, /healthz, logs and metrics. */
+/** Readiness of this broker, for /readyz, /healthz, logs and metrics. */
 export class BrokerStatus {
   /** True until the init file is applied. */
   awaitsInit = false;
@@ -74,11 +48,6 @@ export class BrokerStatus {
   backup: Pick<BackupService, 'monitor' | 'displacement' | 'trouble'> | undefined;
   readonly catchUp: CatchUp;
   readonly #options: BrokerStatusOptions;
-  readonly #countNotInSync = oncePerImage((image) => countPartitionsNotInSync(this.#options.nodeId, image));
-  readonly #findLayoutWarnings = oncePerImage((image) => findLayoutWarnings(currentLayout(image)));
-  readonly #checkHealth = oncePerImage((image, problems: readonly string[]) =>
-    checkClusterHealth(image, (topic, partition) => this.#options.configs.minInsyncReplicas(image, topic, partition), problems),
-  );
 
   constructor(options: BrokerStatusOptions) {
     this.#options = options;
@@ -149,64 +118,31 @@ export class BrokerStatus {
     return true;
   }
 
-  /** Problems with the disk and clock of this broker, and with the cluster according to this broker's metadata. */
-  health(): ClusterHealth & QuorumStatus & { readonly warnings: readonly string[] } {
-    const { raft, logDirectory, image } = this.#options;
-    return {
-      ...this.clusterHealth(logDirectory.monitor.problem),
-      votes: raft.isVoter,
-      partitionsNotInSync: this.#countNotInSync(image()),
-      warnings: [...this.clusterWarnings(), ...this.#certificateWarnings()].map(
-        ({ problem, advice }) => `${asSentence(problem)} ${advice}`,
-      ),
-    };
-  }
-
-  /** Risks of the cluster that cause no outage yet, according to this broker's metadata. */
-  clusterWarnings(): readonly ClusterWarning[] {
-    const { raft } = this.#options;
-    const image = this.#options.image();
-    const ofQuorum = findQuorumWarnings(raft.committedVoters.length, findDownVoters(raft, image), image.brokers.all().length);
-    return [...ofQuorum, ...this.#findLayoutWarnings(image), ...(this.backup?.monitor.warnings() ?? [])];
-  }
-
-  #certificateWarnings(): Omit<ClusterWarning, 'kind'>[] {
-    const { servers, clock } = this.#options;
-    return servers.flatMap(({ listener, certificateExpiresAt = Number.POSITIVE_INFINITY }) => {
-      const expiry = describeExpiry(certificateExpiresAt - clock.now());
-      return expiry === undefined ? [] : [{ problem: `the certificate of listener ${listener.name} ${expiry}`, advice: certificateAdvice }];
-    });
-  }
-
   /**
-   * Problems of the cluster according to this broker's metadata. The result is cached until something changes: checking thousands of
-   * partitions takes many milliseconds, and everyone may request /readyz.
+   * Whether the cluster has a controller, so that the metadata of this broker is current. A broker that was paused or is not in service
+   * cannot tell, unless its requests to voters fail.
    */
-  clusterHealth(diskProblem: string | undefined): ClusterHealth {
-    const image = this.#options.image();
-    const noController = this.#options.raft.isFormed && !this.hasController ? this.#noControllerReason : undefined;
-    const missing = describeMissingVoters(this.#options.raft.committedVoters, image);
-    const clockProblem = this.#options.logDirectory.retentionClock.problem;
-    const backupProblem = this.backup?.trouble;
-    const problems = [
-      noController,
-      diskProblem,
-      clockProblem,
-      backupProblem,
-      this.#options.describeMissingRecords?.(),
-      this.#options.describeDamage?.(),
-      ...missing,
-    ].filter((problem) => problem !== undefined);
-    return this.#checkHealth(image, problems);
+  findController(): { state: 'found'; id: number } | { state: 'missing' | 'unknown'; why: string } {
+    const { nodeId, raft, stallDetector } = this.#options;
+    if (this.hasController && this.#options.isRunning()) return { state: 'found', id: raft.leader.leaderId };
+    if (this.hasController || !raft.isFormed) return { state: 'unknown', why: `broker ${nodeId} is not ready: ${this.readiness().why}` };
+    if (stallDetector.isAwake || raft.unreachablePeers.size > 0) return { state: 'missing', why: this.#noControllerReason };
+    return { state: 'unknown', why: `broker ${nodeId} was paused, and has not heard from a controller since` };
   }
 
   /**
    * Whether the cluster has an active controller, as far as this broker knows. If the controller has crashed and too few voters are left to
    * elect a new one, Raft still reports the crashed controller. An unfenced broker therefore also checks that its session with the
-   * controller is active.
+   * controller is active. The only voter needs no such check, because nobody can replace it.
    */
   get hasController(): boolean {
-    return this.#options.raft.leader.leaderId !== -1 && (this.#options.lifecycle.hasBrokerSession || !this.#options.lifecycle.isRunning);
+    const { raft, lifecycle } = this.#options;
+    return raft.leader.leaderId !== -1 && (lifecycle.hasBrokerSession || !lifecycle.isRunning || this.#isOnlyVoter);
+  }
+
+  get #isOnlyVoter(): boolean {
+    const { raft, nodeId } = this.#options;
+    return raft.isVoter && raft.voters.every(({ id }) => id === nodeId);
   }
 
   /**
@@ -218,7 +154,11 @@ export class BrokerStatus {
   }
 
   get #noControllerReason(): string {
-    return explainLostMajority(this.#options.raft) ?? `${this.#options.explainWait() ?? noControllerMessage}${this.#unreachablePeers()}`;
+    return explainLostMajority(this.#options.raft) ?? `${this.#explainWait()}${this.#unreachablePeers()}`;
+  }
+
+  #explainWait(): string {
+    return this.#options.explainWait() ?? (this.#isOnlyVoter ? 'this broker has not become the controller yet' : noControllerMessage);
   }
 
   #unreachablePeers(): string {
@@ -251,7 +191,7 @@ export class BrokerStatus {
         ready: false,
         why: 'the metadata log of this broker was corrupt, so this broker does not vote. It will copy the log from the controller that the other voters elect',
       };
-    if (this.#options.raft.leader.leaderId === -1) return { ready: false, why: this.#options.explainWait() ?? noControllerMessage };
+    if (this.#options.raft.leader.leaderId === -1) return { ready: false, why: this.#explainWait() };
     return { ready: false, why: this.#options.lifecycle.notRunningReason };
   }
 

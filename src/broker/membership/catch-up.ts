@@ -3,7 +3,7 @@ import { pluralize } from '#notation';
 import type { Clock } from '#platform';
 import type { Raft } from '#raft';
 import type { LocalPartitions } from '#replication';
-import { oncePerImage } from './once-per-image.ts';
+import { oncePerImage } from '../once-per-image.ts';
 
 /** Time without a copied record after which a catch-up counts as stuck. */
 const stuckAfterMs = 15_000;

@@ -130,8 +130,6 @@ export class Membership {
       explainWait: () => this.identityCheck.explainWait(),
       nodeId,
       brokerCount: config.peers.length + (rolesOf(config.properties).isController ? 1 : 0),
-      clock,
-      servers: parts.servers,
       raft,
       configs,
       logDirectory,
@@ -151,8 +149,6 @@ export class Membership {
       isRunning: () => (this.#isBroker ? this.lifecycle.isRunning : this.#hasCaughtUp),
       isStopping: () => this.#isStopping,
       isReplicating: () => replicaManager.isReplicating,
-      describeDamage: () => replicaManager.repairs.describe(),
-      describeMissingRecords: () => replicaManager.describeRecordsMissingOnLeaders(),
     });
     replicaManager.onApplied(() => this.lifecycle.sendHeartbeatNow());
   }
@@ -194,10 +190,12 @@ export class Membership {
     return logged > brokerEpoch ? logged : brokerEpoch;
   }
 
-  /** Registers this broker with the controller. A node that is only a controller never registers, so it gets no partitions. */
-  start(): void {
-    const { log, raft, logDirectory } = this.#options.parts;
-    const { monitor } = logDirectory;
+  /**
+   * Registers this broker with the controller. A node that is only a controller never registers, so it gets no partitions.
+   * @param trouble describes what is wrong, for the log
+   */
+  start(trouble: () => string | undefined): void {
+    const { log, raft } = this.#options.parts;
     if (this.#isBroker) this.lifecycle.start();
     else this.#pollUntilCaughtUp();
     this.identityCheck.start();
@@ -206,8 +204,7 @@ export class Membership {
       log,
       readiness: () => this.status.readiness(),
       unreachablePeers: () => raft.unreachablePeers,
-      // DiskMonitor already logs disk problems. Repeat them here only while the disk rejects new records.
-      trouble: () => this.status.clusterHealth(monitor.rejectsRecords ? monitor.problem : undefined).trouble,
+      trouble,
     });
   }
 

@@ -1,13 +1,7 @@
 import { expect, test } from 'vitest';
 import type { MetadataImage } from '#metadata';
 import type { Voter } from '#raft';
-import {
-  adviseOnSilentVoters,
-  countPartitionsNotInSync,
-  describeMissingVoters,
-  explainLostMajority,
-  findDownVoters,
-} from './quorum-status.ts';
+import { adviseOnSilentVoters, countPartitionsNotInSync, explainLostMajority, findAwaitedVoters, findDownVoters } from './quorum-status.ts';
 
 const voter = (id: number, more: Partial<Voter> = {}): Voter => ({
   id,
@@ -51,9 +45,7 @@ test.each([
     expected: [],
   },
 ])('brokers $expected are reported as missing voters: $because', ({ expected, members, registered }) => {
-  expect(describeMissingVoters(members, buildImage(registered))).toEqual(
-    expected.map((id) => `broker ${id} is not a voter of the metadata quorum yet`),
-  );
+  expect(findAwaitedVoters(members, buildImage(registered))).toEqual(expected);
 });
 
 test('the metadata quorum has no majority when two of three voters have lost their disks', () => {

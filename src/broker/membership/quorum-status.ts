@@ -3,17 +3,6 @@ import { formatBrokerIds } from '#notation';
 import { formatAddress } from '#platform';
 import type { Raft, Voter } from '#raft';
 
-/**
- * Shows whether a broker has recovered after its disk was replaced: it is a voter again, and all its replicas are in the ISR. Only then is
- * it safe to replace the disk of another broker.
- */
-export interface QuorumStatus {
-  /** Whether this broker is a voter of the metadata quorum. */
-  readonly votes: boolean;
-  /** Number of partitions whose replica on this broker is not in the ISR. */
-  readonly partitionsNotInSync: number;
-}
-
 /** Counts the partitions whose replica on a broker is not in the ISR. */
 export function countPartitionsNotInSync(nodeId: number, image: MetadataImage): number {
   let partitionsNotInSync = 0;
@@ -22,14 +11,14 @@ export function countPartitionsNotInSync(nodeId: number, image: MetadataImage): 
   return partitionsNotInSync;
 }
 
-/** Describes the registered brokers that are not voters yet, because their disk was replaced or the quorum was recovered without them. */
-export function describeMissingVoters(voters: readonly Voter[], image: MetadataImage): string[] {
+/** Finds the registered brokers that are not voters yet, because their disk was replaced or the quorum was recovered without them. */
+export function findAwaitedVoters(voters: readonly Voter[], image: MetadataImage): number[] {
   return voters
     .filter(({ awaited, directoryId, id }) => {
       const broker = image.brokers.get(id);
       return broker !== undefined && (awaited === true || (broker.directories.length > 0 && !broker.directories.includes(directoryId)));
     })
-    .map(({ id }) => `broker ${id} is not a voter of the metadata quorum yet`);
+    .map(({ id }) => id);
 }
 
 /** Ids of the voters that cannot vote at the moment. Only the controller notices a voter that is down and is no broker. */

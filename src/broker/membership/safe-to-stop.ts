@@ -1,12 +1,11 @@
 import type { Cluster } from '#client';
 import { type Quorum, readQuorum } from '#client/admin/quorum.ts';
-import { areAllDirectoriesCordoned, type EffectiveConfigs, type MetadataImage, replicationFactorOf } from '#metadata';
+import { AffectedPartitions, areAllDirectoriesCordoned, type EffectiveConfigs, type MetadataImage, replicationFactorOf } from '#metadata';
 import { formatBrokerIds, pluralize } from '#notation';
 import { NetworkError, sleep } from '#platform';
 import { KafkaError } from '#protocol';
 import { majorityOf, type Raft } from '#raft';
-import { type AffectedPartitions, addPartition } from './cluster-health.ts';
-import { oncePerImage } from './once-per-image.ts';
+import { oncePerImage } from '../once-per-image.ts';
 
 /** Maximum time to ask the controller and to apply the metadata that it has committed. */
 const checkTimeoutMs = 2000;
@@ -126,9 +125,9 @@ function findPartitionObstacles(
   configs: SafeToStopOptions['configs'],
 ): StopObstacle[] {
   const remaining = new Set(available.filter((id) => id !== nodeId));
-  const waiting: AffectedPartitions = { count: 0, first: [] };
-  const permanent: AffectedPartitions = { count: 0, first: [] };
-  const withSlowSpare: AffectedPartitions = { count: 0, first: [] };
+  const waiting = new AffectedPartitions();
+  const permanent = new AffectedPartitions();
+  const withSlowSpare = new AffectedPartitions();
   const slow = [...remaining].filter((id) => image.brokers.get(id)?.hasSlowDisk);
   for (const { name, partitions } of image.topics.all()) {
     const minimums: number[] = [];
@@ -142,8 +141,8 @@ function findPartitionObstacles(
       const others = isAdded ? replicationFactor : replicationFactor - 1;
       // A replica with a slow disk joins the ISR only after the stop. Writes pause until it has.
       const spares = slow.filter((id) => each.replicas.includes(id) && !each.isr.includes(id)).length;
-      if (each.isr.length >= minimum && inSync + spares >= minimum) addPartition(withSlowSpare, name, each.partition);
-      else addPartition(inSync < others ? waiting : permanent, name, each.partition);
+      if (each.isr.length >= minimum && inSync + spares >= minimum) withSlowSpare.add(name, each.partition);
+      else (inSync < others ? waiting : permanent).add(name, each.partition);
     }
   }
   const describe = ({ count, first }: AffectedPartitions, cause: string, { isPermanent = false } = {}): StopObstacle[] => {

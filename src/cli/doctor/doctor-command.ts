@@ -72,7 +72,7 @@ function hasFailedCheck(findings: readonly Finding[]): boolean {
   return findings.some(({ level }) => level === 'fail');
 }
 
-const levelColours = { ok: 'green', warn: 'yellow', fail: 'red' } as const;
+const levelColours = { ok: 'green', note: 'green', warn: 'yellow', fail: 'red' } as const;
 
 function printFinding({ what, level, seen, advice }: Finding): void {
   printColoured(levelColours[level], level.padEnd(4));

@@ -1,4 +1,3 @@
-import type { ClusterWarning } from '#metadata';
 import { formatAddress } from '#platform';
 import { type Cluster, ClusterWithTimeouts, ifAvailable } from '../cluster.ts';
 import { describeBrokers } from './brokers.ts';
@@ -10,7 +9,7 @@ const timeoutMs = 3_000;
  * Finds the brokers that were started without --peers, in a cluster of several brokers. Skips a broker whose settings are unknown.
  * Call it only for a cluster with goals, because Apache Kafka has no --peers.
  */
-export async function findPeerWarnings(anyCluster: Cluster): Promise<Omit<ClusterWarning, 'kind'>[]> {
+export async function findPeerWarnings(anyCluster: Cluster): Promise<{ problem: string; advice: string }[]> {
   const cluster = new ClusterWithTimeouts(anyCluster, 0, timeoutMs);
   const registered = (await ifAvailable(() => describeBrokers(cluster)))?.brokers ?? [];
   if (registered.length < 2) return [];

@@ -77,7 +77,8 @@ async function listFromAllBrokers<Group extends GroupState>(
   return [...new Map(groups.map((group) => [group.groupId, group])).values()].sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
 }
 
-async function listGroupsOfBroker(cluster: Cluster, broker: number): Promise<GroupState[]> {
+/** Lists the groups that a broker coordinates. @throws KafkaError, NetworkError */
+export async function listGroupsOfBroker(cluster: Cluster, broker: number): Promise<GroupState[]> {
   const { errorCode, groups } = await cluster.send(broker, listGroups, { statesFilter: [], typesFilter: [] });
   if (errorCode !== 'NONE') throw new KafkaError(errorCode, `broker ${broker} cannot list its groups: ${errorSentence(errorCode)}`);
   return groups.map(({ groupId, protocolType, groupState, groupType }) => ({

@@ -1,133 +1,134 @@
 import { expect, test } from 'vitest';
-import { clusterFindings, type InspectedCluster } from './cluster-findings.ts';
+import { PartitionHealth } from '#metadata';
+import { clusterFindings, withVerdict } from './cluster-findings.ts';
+import type { InspectedCluster } from './inspect-cluster.ts';
+import { judgeFromOutside } from './read-health.ts';
 
 const voters = [1, 2, 3].map((id) => ({ id, lag: 0, sinceFetchMs: 0, sinceCaughtUpMs: 0 }));
+const broker = (id: number, more = {}) => ({ id, host: '', port: 0, rack: null, address: `kafka-${id}:9092`, isFenced: false, ...more });
+const directory = { broker: 1, path: '/data', isOffline: false, isCordoned: false, freeBytes: 60 * 2 ** 30, totalBytes: 100 * 2 ** 30 };
 
 const healthyCluster: InspectedCluster = {
-  brokers: [{ id: 1, address: 'localhost:8080', reached: true }],
+  brokers: [broker(1)],
   controller: 1,
-  voters: voters,
+  voters,
   observers: [],
   directories: [],
-  clocks: [{ id: 1, skewMs: 400 }],
-  certificates: [],
   mayDescribe: true,
-  partitions: [
-    { name: 'orders-0', leader: 1, replicas: 3, isr: 3, minIsr: 2 },
-    { name: 'single-0', leader: 1, replicas: 1, isr: 1, minIsr: 2 },
-  ],
+  partitions: new PartitionHealth(),
+  partitionCount: 2,
+  replicationFactors: new Map([
+    ['orders', 3],
+    ['single', 1],
+  ]),
+  lacksGoals: false,
 };
 
-const formatFindings = (seen: InspectedCluster) => clusterFindings(seen).map(({ what, level, seen: saw }) => `${level} ${what}: ${saw}`);
+/** What `doctor` finds in a cluster that has no verdict of its own, such as Apache Kafka. */
+function find(changes: Partial<InspectedCluster>) {
+  const cluster = { ...healthyCluster, ...changes };
+  return withVerdict(clusterFindings(cluster), judgeFromOutside(cluster).problems);
+}
 
-test('for a fenced broker, doctor advises to start it or to retire it', () => {
-  const [finding] = clusterFindings({ ...healthyCluster, brokers: [{ id: 4, address: 'localhost:8083', reached: false }] });
+const format = (changes: Partial<InspectedCluster>) => find(changes).map(({ what, level, seen }) => `${level} ${what}: ${seen}`);
 
-  expect(finding).toMatchObject({
-    what: 'Broker 4',
-    level: 'fail',
-    seen: expect.stringContaining('fenced'),
-    advice: expect.stringContaining('kafka-lite-cluster cluster retire 4'),
-  });
-});
-
-test('doctor reports each problem of an unhealthy cluster, with advice', () => {
-  const unhealthy: InspectedCluster = {
-    brokers: [
-      { id: 1, address: 'localhost:8080', reached: true },
-      { id: 2, address: 'kafka-2:9092', reached: false, reason: 'there is no such host' },
-    ],
-    controller: -1,
-    voters: undefined,
-    observers: [],
-    directories: [],
-    clocks: [{ id: 1, skewMs: -37_400 }],
-    certificates: [],
-    mayDescribe: true,
-    partitions: [
-      { name: 'orders-0', leader: -1, replicas: 3, isr: 0, minIsr: 2 },
-      { name: 'orders-1', leader: 1, replicas: 3, isr: 1, minIsr: 2 },
-      { name: 'orders-2', leader: 1, replicas: 3, isr: 2, minIsr: 2 },
-      { name: 'orders-3', leader: 1, replicas: 3, isr: 3, minIsr: 2 },
-      { name: 'old-0', leader: 1, replicas: 3, isr: 1, minIsr: undefined },
-    ],
-  };
-
-  expect(formatFindings(unhealthy)).toEqual([
-    'ok Broker 1: reachable at localhost:8080',
-    'fail Broker 2: kafka-2:9092 is not reachable from this machine (there is no such host)',
-    'fail Controller: none',
-    "warn Clock of broker 1: 37 s behind this machine's",
-    'fail Partitions without a leader: orders-0',
-    'fail Partitions below min.insync.replicas: orders-1. Produce requests with acks=all fail',
-    'warn Under-replicated partitions: orders-2, old-0',
-  ]);
-  expect(clusterFindings(unhealthy).every(({ level, advice }) => level === 'ok' || advice !== undefined)).toBe(true);
-});
-
-test('doctor reports that the user may not describe the cluster, instead of a missing controller', () => {
-  const findings = formatFindings({ ...healthyCluster, mayDescribe: false, controller: -1, voters: undefined });
-
-  expect(findings.join()).toContain('warn Permissions: this user may not describe the cluster');
-  expect(findings.join()).not.toContain('Controller');
-  expect(findings.join()).toContain('Topics that this user may not describe are not included');
-});
-
-test('doctor names the reason if TLS or the login of a broker fails', () => {
-  const reason = 'connecting to kafka-2:9092: the certificate has expired. Renew it';
-  const brokers = [{ id: 2, address: 'kafka-2:9092', reached: false, reason, isSecurityError: true }];
-
-  expect(formatFindings({ ...healthyCluster, brokers })[0]).toBe(
-    'fail Broker 2: cannot connect to kafka-2:9092: the certificate has expired. Renew it',
-  );
-});
+function troubledPartitions(): PartitionHealth {
+  const partitions = new PartitionHealth();
+  for (const [partition, isr] of [[], [1], [1, 2], [1, 2, 3]].entries())
+    partitions.add('orders', { partition, leader: isr[0] ?? -1, isr }, 3, () => 2);
+  return partitions;
+}
 
 test('doctor reports every check of a healthy cluster as ok', () => {
-  expect(formatFindings(healthyCluster)).toEqual([
-    'ok Broker 1: reachable at localhost:8080',
+  expect(format({})).toEqual([
+    'ok Broker 1: reachable at kafka-1:9092',
     'ok Controller: broker 1',
     'ok Quorum: 3 voters tolerate 1 failure',
-    "ok Clocks: within 5 s of this machine's",
     'ok Partitions: 2, all with a leader and all replicas in sync',
   ]);
 });
 
-test('doctor warns about partitions with 1 replica in a cluster of 3 brokers', () => {
-  const brokers = [1, 2, 3].map((id) => ({ id, address: `localhost:${8079 + id}`, reached: true }));
+test('doctor reports each problem of an unhealthy cluster once, with advice', () => {
+  const unhealthy = {
+    brokers: [broker(1), broker(2, { isFenced: true })],
+    partitions: troubledPartitions(),
+    replicationFactors: new Map(),
+  };
 
-  expect(formatFindings({ ...healthyCluster, brokers })).toContain(
-    'warn Replication factor: single with fewer than 3 replicas in a cluster of 3 brokers',
+  expect(format(unhealthy).slice(2)).toEqual([
+    'fail Partitions: 1 partition has no leader (orders-0): "topic recover" shows the ways back',
+    'fail Partitions: 1 partition has fewer replicas in sync than min.insync.replicas (orders-1)',
+    'fail Broker 2: broker 2 is fenced: it has stopped, or is still starting',
+    'warn Partitions: 3 partitions have out-of-sync replicas (orders-0, orders-1, orders-2)',
+    'warn Quorum: the metadata quorum has no spare voter: 2 of its 3 voters are up',
+  ]);
+  expect(find(unhealthy).every(({ level, advice }) => level === 'ok' || advice !== undefined)).toBe(true);
+});
+
+test('without a controller, doctor names the silent brokers, and calls the partitions unknown', () => {
+  const brokers = [broker(1), broker(2, { reason: 'refused' })];
+
+  expect(format({ brokers, controller: -1, voters: undefined, partitions: troubledPartitions(), replicationFactors: new Map() })).toEqual([
+    'ok Broker 1: reachable at kafka-1:9092',
+    'note Partitions: unknown without a controller',
+    'fail Controller: the cluster has no controller',
+    'fail Broker 2: broker 2 does not respond',
+  ]);
+});
+
+test.each([
+  [{ reason: 'there is no such host' }, 'kafka-2:9092 is not reachable from this machine (there is no such host)'],
+  [
+    { reason: 'connecting to kafka-2:9092: the certificate has expired', isSecurityError: true },
+    'cannot connect to kafka-2:9092: the certificate has expired',
+  ],
+])('doctor says why only this machine cannot reach a broker: %j', (failure, expected) => {
+  expect(format({ brokers: [broker(2, failure)] })[0]).toBe(`fail Broker 2: ${expected}`);
+});
+
+test('doctor reports that the user may not describe the cluster, instead of a missing controller', () => {
+  const findings = format({ mayDescribe: false, controller: -1, voters: undefined }).join();
+
+  expect(findings).toContain('warn Permissions: this user may not describe the cluster');
+  expect(findings).not.toContain('Controller');
+  expect(findings).toContain('Topics that this user may not describe are not included');
+});
+
+test('doctor notes partitions with 1 replica in a cluster of 3 brokers', () => {
+  expect(format({ brokers: [1, 2, 3].map((id) => broker(id)) })).toContain(
+    'note Replication factor: single with fewer than 3 replicas in a cluster of 3 brokers',
   );
 });
 
-test('doctor omits the clock check if no broker serves HTTP', () => {
-  expect(formatFindings({ ...healthyCluster, clocks: [] }).join()).not.toContain('Clock');
+test('doctor notes an observer next to one voter, unless that voter is only a controller', () => {
+  const cluster = { brokers: [broker(1), broker(2)], voters: voters.slice(0, 1), observers: [2] };
+
+  expect(format(cluster).join()).toContain('note Observers');
+  expect(format({ ...cluster, brokers: [broker(2)] }).join()).not.toContain('Observers');
 });
 
-test('doctor warns about an observer next to one voter, unless that voter is only a controller', () => {
-  const brokers = [1, 2].map((id) => ({ id, address: `kafka-${id}:9092`, reached: true }));
-  const cluster = { ...healthyCluster, brokers, voters: voters.slice(0, 1), observers: [2] };
-
-  expect(formatFindings(cluster).join()).toContain('warn Observers');
-  expect(formatFindings({ ...cluster, brokers: brokers.slice(1) }).join()).not.toContain('Observers');
+test.each([
+  [{}, 'ok Disk of broker 1: /data (60.0 GiB of 100 GiB free)'],
+  [{ freeBytes: 3e9 }, 'warn Disk of broker 1: on broker 1, /data is almost full'],
+  [{ freeBytes: 2e6, isCordoned: true }, 'fail Disk of broker 1: broker 1 rejects new records because its disk is full or hangs'],
+  [{ isOffline: true }, 'fail Disk of broker 1: on broker 1, /data is offline'],
+  [{ freeBytes: undefined, totalBytes: undefined }, 'ok Disk of broker 1: /data'],
+])('doctor reports the disk %j as "%s"', (state, expected) => {
+  expect(format({ directories: [{ ...directory, ...state }] }).filter((line) => line.includes('Disk'))).toEqual([expected]);
 });
 
 test('doctor reports an open goal, and warns with the fix if it is blocked', () => {
   const goals = { retiring: [3], balance: true, replicationFactors: [], remainingMoves: 2, obstacles: [] };
   const obstacles = [{ kind: 'broker-down', brokerId: 2, message: 'Start broker 2.' }];
 
-  expect(formatFindings({ ...healthyCluster, goals }).at(-1)).toBe('ok Goals: retire broker 3, balance the cluster; 2 moves left');
-  expect(clusterFindings({ ...healthyCluster, goals: { ...goals, obstacles } }).at(-1)).toMatchObject({
-    level: 'warn',
-    advice: 'Start broker 2.',
-  });
+  expect(format({ goals }).at(-1)).toBe('ok Goals: retire broker 3, balance the cluster; 2 moves left');
+  expect(find({ goals: { ...goals, obstacles } }).at(-1)).toMatchObject({ level: 'warn', advice: 'Start broker 2.' });
 });
 
-test.each([true, false])('doctor advises the commands for goals only if the brokers support them: %s', (supportsGoals) => {
-  const running = [1, 2, 3].map((id) => ({ id, address: `kafka-${id}:9092`, reached: true, supportsGoals }));
-  const findings = clusterFindings({
-    ...healthyCluster,
-    brokers: [...running, { id: 4, address: 'kafka-4:9092', reached: false }],
+test.each([false, true])('doctor advises the commands for goals unless the brokers lack them: %s', (lacksGoals) => {
+  const findings = find({
+    lacksGoals,
+    brokers: [broker(1), broker(2), broker(3), broker(4, { isFenced: true })],
     voters: [...voters, { id: 4, lag: 0, sinceFetchMs: 60_000, sinceCaughtUpMs: 0 }],
     observers: [5],
     layout: {
@@ -136,9 +137,7 @@ test.each([true, false])('doctor advises the commands for goals only if the brok
     },
   });
 
-  const needGoals = findings.filter((finding) => /cluster (retire|balance)|target\.voters/.test(JSON.stringify(finding)));
-  expect(needGoals.map(({ what }) => what)).toEqual(
-    supportsGoals ? ['Broker 4', 'Quorum', 'Voters', 'Observers', 'Replication factor', 'Racks'] : [],
-  );
-  expect(JSON.stringify(findings).includes('kafka-reassign-partitions.sh')).toBe(!supportsGoals);
+  const needGoals = findings.filter((finding) => /retire|cluster balance|target\.voters/.test(JSON.stringify(finding)));
+  expect(needGoals.map(({ what }) => what)).toEqual(lacksGoals ? [] : ['Observers', 'Replication factor', 'Broker 4', 'Quorum', 'Racks']);
+  expect(JSON.stringify(findings).includes('kafka-reassign-partitions.sh')).toBe(lacksGoals);
 });

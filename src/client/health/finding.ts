@@ -1,15 +1,17 @@
+import type { Problem } from '#metadata';
 import { NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
 
 /** The result of one check. */
 export interface Finding {
   readonly what: string;
-  readonly level: 'ok' | 'warn' | 'fail';
+  /** A `note` is no problem. It describes a choice that has a risk, or something that needs no action yet. */
+  readonly level: 'ok' | 'note' | 'warn' | 'fail';
+  /** Set for a problem of the verdict on health. */
+  readonly kind?: Problem['kind'] | undefined;
   readonly seen: string;
   /** How to fix the problem. */
-  readonly advice?: string;
-  /** Replaces `advice` in a cluster without goals, such as Apache Kafka. */
-  readonly kafkaAdvice?: string;
+  readonly advice?: string | undefined;
 }
 
 /** Reports a check whose requests have failed. Throws any other error. */

@@ -1,15 +1,30 @@
-/** The health of a cluster as a list of findings, for `doctor`. Brokers do not load this folder. */
+/** The findings of `doctor`: the verdict on health, and the checks that need a client or take too long for a broker. */
+import { formatDuration } from '#notation';
+import type { Address } from '#platform';
+import { readBackupStatus } from '../admin/backup.ts';
 import { findPeerWarnings } from '../admin/peer-warnings.ts';
-import type { Cluster } from '../cluster.ts';
-import { backupFindings } from './backup-findings.ts';
-import { clusterFindings } from './cluster-findings.ts';
+import { type Cluster, ClusterWithTimeouts, ifAvailable } from '../cluster.ts';
+import { certificateFindings } from './certificate-findings.ts';
+import { clockFindings, minimumSkewMs } from './clock-findings.ts';
+import { clusterFindings, withVerdict } from './cluster-findings.ts';
 import type { Finding } from './finding.ts';
 import { groupFindings } from './group-findings.ts';
-import { type BrokerProbes, inspectCluster } from './inspect-cluster.ts';
+import { type BrokerReachability, inspectCluster } from './inspect-cluster.ts';
+import { judgeFromOutside, requestHealth } from './read-health.ts';
 import { transactionFindings } from './transaction-findings.ts';
 
 export { setAsideFindings } from './disk-findings.ts';
-export type { BrokerProbes, Finding };
+export type { Finding };
+
+const backupTimeoutMs = 3_000;
+
+/** Reads what the Kafka protocol does not report. Each result is undefined if the broker does not respond. */
+export interface BrokerProbes {
+  /** The `Date` header of an HTTP response. */
+  readDate(broker: Address): Promise<string | undefined>;
+  /** Milliseconds until the certificate expires. Undefined without TLS. */
+  readCertificateRemainingMs(broker: Address): Promise<number | undefined>;
+}
 
 /** Words the commands that the advice of a finding recommends. */
 interface Commands {
@@ -19,13 +34,48 @@ interface Commands {
 
 /** Runs all checks of a cluster. @throws KafkaError, NetworkError if no broker responds */
 export async function checkHealth(cluster: Cluster, probes: BrokerProbes, commands: Commands): Promise<Finding[]> {
-  const [status, ...others] = await Promise.all([
-    inspectCluster(cluster, probes),
-    groupFindings(cluster, commands.nextStepOf),
-    transactionFindings(cluster, commands.abortCommandOf),
-    backupFindings(cluster),
-  ]);
-  const warnings = status.goals === undefined ? [] : await findPeerWarnings(cluster);
+  const verdict = await requestHealth(cluster);
+  const lacksController = verdict?.problems.some(({ kind }) => kind === 'no-controller') ?? false;
+  // These checks would wait for the controller, or for leaders that nobody replaces.
+  const checks = lacksController
+    ? []
+    : [groupFindings(cluster, commands.nextStepOf), transactionFindings(cluster, commands.abortCommandOf), backupFindings(cluster)];
+  const [inspected, ...others] = await Promise.all([inspectCluster(cluster, { lacksController }), ...checks]);
+  const warnings = inspected.goals === undefined ? [] : await findPeerWarnings(cluster);
   const peers = warnings.map(({ problem, advice }): Finding => ({ what: 'Peers', level: 'warn', seen: problem, advice }));
-  return [...clusterFindings(status), ...peers, ...others.flat()];
+  const findings = [
+    ...clusterFindings(inspected),
+    ...(await probeFindings(cluster, inspected.brokers, probes)),
+    ...peers,
+    ...others.flat(),
+  ];
+  // groupFindings applies the same rule to the groups that this user may describe, and lists all their causes.
+  const { problems } = verdict ?? judgeFromOutside(inspected);
+  return withVerdict(
+    findings,
+    problems.filter(({ kind }) => kind !== 'group-behind' || lacksController),
+  );
+}
+
+async function probeFindings({ clock }: Cluster, brokers: readonly BrokerReachability[], probes: BrokerProbes): Promise<Finding[]> {
+  const reachable = brokers.filter(({ isFenced, reason }) => !isFenced && reason === undefined);
+  const results = await Promise.all(
+    reachable.map(async (broker) => {
+      const sentAt = clock.now();
+      const skewMs = minimumSkewMs(await probes.readDate(broker), sentAt, clock.now());
+      return { id: broker.id, skewMs, remainingMs: await probes.readCertificateRemainingMs(broker) };
+    }),
+  );
+  return [
+    ...clockFindings(results.flatMap(({ id, skewMs }) => (skewMs === undefined ? [] : { id, skewMs }))),
+    ...certificateFindings(results.flatMap(({ id, remainingMs }) => (remainingMs === undefined ? [] : { id, remainingMs }))),
+  ];
+}
+
+/** Describes a backup that is not stale. Empty without a bucket, and in Apache Kafka. */
+async function backupFindings(cluster: Cluster): Promise<Finding[]> {
+  const status = await ifAvailable(() => readBackupStatus(new ClusterWithTimeouts(cluster, 0, backupTimeoutMs)));
+  if (status === undefined || status.state === 'off' || status.state === 'stale') return [];
+  const age = status.ageMs === null ? 'no known restore point' : `${formatDuration(status.ageMs / 1000)} old`;
+  return [{ what: 'Backup', level: 'ok', seen: `${age}, in ${status.bucket}` }];
 }

@@ -1,22 +1,18 @@
-import type { Layout } from '#metadata';
+import { type Layout, PartitionHealth } from '#metadata';
 import { type Address, formatAddress, NetworkError, programVersion, securityErrorOf, sleep } from '#platform';
 import { KafkaError, type ResponseOf } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
-import { describeCluster } from '#protocol/apis/describe-cluster.ts';
 import { describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
 import { describeQuorum } from '#protocol/apis/describe-quorum.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
 import { describeClusterGoals } from '#protocol/extensions/cluster-goals.ts';
-import { readGoalProgress } from '../admin/goals.ts';
+import type { SetAsideItem } from '#storage';
+import { describeBrokers } from '../admin/brokers.ts';
+import { type GoalProgress, readGoalProgress } from '../admin/goals.ts';
 import { maxSinceFetchMs, metadataTopic } from '../admin/quorum.ts';
 import { readTopicSettings } from '../admin/settings.ts';
 import { type Cluster, ClusterWithTimeouts, ifAvailable } from '../cluster.ts';
 import { nameOf } from '../metadata.ts';
-import type { CertificateExpiry } from './certificate-findings.ts';
-import { type ClockSkew, minimumSkewMs } from './clock-findings.ts';
-import type { BrokerReachability, InspectedCluster } from './cluster-findings.ts';
-import type { DirectoryStatus } from './disk-findings.ts';
-import type { VoterStatus } from './quorum-findings.ts';
 
 const brokerTimeoutMs = 3_000;
 /** How long voters need to find a newly elected leader and fetch from it. */
@@ -28,102 +24,143 @@ interface BrokerAddress extends Address {
   readonly rack: string | null;
 }
 
-/** Reads what the Kafka protocol does not report. Each result is undefined if the broker does not respond. */
-export interface BrokerProbes {
-  /** The `Date` header of an HTTP response. */
-  readDate(broker: Address): Promise<string | undefined>;
-  /** Milliseconds until the certificate expires. Undefined without TLS. */
-  readCertificateRemainingMs(broker: Address): Promise<number | undefined>;
+/** Whether this client has reached a broker. */
+export interface BrokerReachability extends BrokerAddress {
+  readonly address: string;
+  /** Clients do not connect to a fenced broker. */
+  readonly isFenced: boolean;
+  /** Why the broker was not reached. */
+  readonly reason?: string;
+  /** Whether TLS or the login failed. The reason then says what to do. */
+  readonly isSecurityError?: boolean;
+  readonly supportsGoals?: boolean;
 }
 
-/** Collects the state of a cluster for `doctor`. */
-export async function inspectCluster(cluster: Cluster, probes: BrokerProbes): Promise<InspectedCluster> {
-  const { brokers, topics, controllerId } = await cluster.send('anyone', metadata, { topics: null, allowAutoTopicCreation: false });
-  const registered = await registeredBrokers(cluster);
-  const brokerAddresses = [...brokers.map(({ nodeId, host, port, rack }) => ({ id: nodeId, host, port, rack })), ...registered].sort(
-    (a, b) => a.id - b.id,
+/** The state of a voter of the metadata quorum, as seen by its leader. */
+export interface VoterStatus {
+  readonly id: number;
+  /** Number of records in the metadata log that the voter has not fetched yet. */
+  readonly lag: number;
+  /** Time since the voter's last fetch; undefined if the cluster does not report it, Infinity if it has not fetched from the current leader. */
+  readonly sinceFetchMs: number | undefined;
+  readonly sinceCaughtUpMs: number | undefined;
+}
+
+/** A data directory, from DescribeLogDirs. */
+export interface DirectoryStatus {
+  readonly broker: number;
+  readonly path: string;
+  /** True if reads and writes in the directory fail. */
+  readonly isOffline: boolean;
+  /** True if the directory is cordoned (KIP-1066), because its disk is full or does not respond. */
+  readonly isCordoned: boolean;
+  /** Free space on the volume; undefined if the broker does not report it. */
+  readonly freeBytes: number | undefined;
+  readonly totalBytes: number | undefined;
+  readonly setAside?: readonly Omit<SetAsideItem, 'partition'>[];
+}
+
+export type OpenGoals = Pick<GoalProgress, 'retiring' | 'balance' | 'replicationFactors' | 'remainingMoves' | 'obstacles'>;
+
+/** The state of a cluster, as Kafka's APIs report it. */
+export interface InspectedCluster {
+  readonly brokers: readonly BrokerReachability[];
+  /** -1 if there is none. */
+  readonly controller: number;
+  /** Whether the user may describe the cluster. Otherwise, the cluster does not report its quorum, disks and layout. */
+  readonly mayDescribe: boolean;
+  readonly voters: readonly VoterStatus[] | undefined;
+  /** Ids of the observers of the metadata log. */
+  readonly observers: readonly number[];
+  readonly directories: readonly DirectoryStatus[];
+  readonly partitions: PartitionHealth;
+  readonly partitionCount: number;
+  /** The smallest replication factor of each topic. */
+  readonly replicationFactors: ReadonlyMap<string, number>;
+  readonly layout?: Layout | undefined;
+  /** Undefined in Apache Kafka, and if the controller fails at this moment. */
+  readonly goals?: OpenGoals | undefined;
+  /** True in Apache Kafka, where `cluster retire`, `cluster balance` and `topic alter --replication-factor` do not work. */
+  readonly lacksGoals: boolean;
+}
+
+/** Collects the state of a cluster. @param options.lacksController skips the requests that would only time out */
+export async function inspectCluster(cluster: Cluster, { lacksController = false } = {}): Promise<InspectedCluster> {
+  const { brokers: live, topics, controllerId } = await cluster.send('anyone', metadata, { topics: null, allowAutoTopicCreation: false });
+  // A Metadata response omits fenced brokers.
+  const registered = (await ifAvailable(() => describeBrokers(cluster)))?.brokers ?? [];
+  const known = [...live.map((each) => ({ ...each, id: each.nodeId })), ...registered.map((each) => ({ ...each, id: each.brokerId }))];
+  const distinct = [...new Map(known.map((broker) => [broker.id, broker])).values()].sort((a, b) => a.id - b.id);
+  const brokers = await Promise.all(
+    distinct.map(async ({ id, host, port, rack }): Promise<BrokerReachability> => {
+      const isFenced = live.every(({ nodeId }) => nodeId !== id);
+      return { id, host, port, rack, address: formatAddress({ host, port }), isFenced, ...(!isFenced && (await checkBroker(cluster, id))) };
+    }),
   );
-  const distinct = [...new Map(brokerAddresses.map((broker) => [broker.id, broker])).values()];
-  const unfenced = new Set(brokers.map(({ nodeId }) => nodeId));
-  const reached = await Promise.all(
-    distinct.map((broker) =>
-      unfenced.has(broker.id) ? checkBroker(cluster, broker) : { id: broker.id, address: formatAddress(broker), reached: false },
-    ),
-  );
-  const reachable = distinct.filter((_, index) => reached[index]!.reached);
-  const minimum = await readMinIsr(
-    cluster,
-    topics.map(({ name }) => name ?? ''),
-  );
-  const quorumOrDenied = await readQuorumStatus(cluster);
+  const quorumOrDenied: Awaited<ReturnType<typeof readQuorumStatus>> = lacksController ? { leader: -1 } : await readQuorumStatus(cluster);
   const mayDescribe = quorumOrDenied !== 'denied';
   const quorum = mayDescribe ? quorumOrDenied : undefined;
   const hasController = (quorum?.leader ?? -1) >= 0;
-  // The goals are undefined in Apache Kafka, and if the controller fails at this moment.
   const goals = hasController ? await ifAvailable(() => readGoalProgress(new ClusterWithTimeouts(cluster, 0, brokerTimeoutMs))) : undefined;
   // Metadata also lists the replicas that a move is still adding.
   const replicasBeforeMove = new Map(goals?.runningMoves.map((move) => [nameOf(move), move.from.length]));
-  const partitions = topics.flatMap(({ name: topic, partitions: partitionStates }) =>
-    partitionStates.map(({ partitionIndex, leaderId, replicaNodes, isrNodes }) => {
-      const name = nameOf({ topic: topic ?? '', partition: partitionIndex });
-      const replicas = replicasBeforeMove.get(name) ?? replicaNodes.length;
-      return { name, leader: leaderId, replicas, isr: isrNodes.length, minIsr: minimum.get(topic ?? '') };
+  const all = topics.flatMap(({ name, partitions }) =>
+    partitions.map(({ partitionIndex: partition, leaderId: leader, replicaNodes: replicas, isrNodes: isr }) => {
+      const topic = name ?? '';
+      const replicationFactor = replicasBeforeMove.get(nameOf({ topic, partition })) ?? replicas.length;
+      return { topic, partition, leader, replicas, isr, replicationFactor, bytes: 0 };
     }),
   );
+  const lacking = new Set(all.filter(({ isr, replicationFactor }) => isr.length < replicationFactor).map(({ topic }) => topic));
+  const settings = await ifAvailable(() => readTopicSettings(cluster, [...lacking], [minInsyncReplicas]));
+  const partitions = new PartitionHealth();
+  const replicationFactors = new Map<string, number>();
+  for (const each of all) {
+    const { topic, replicationFactor } = each;
+    partitions.add(topic, each, replicationFactor, () => Number(settings?.get(topic)?.get(minInsyncReplicas) ?? 0));
+    replicationFactors.set(topic, Math.min(replicationFactor, replicationFactors.get(topic) ?? replicationFactor));
+  }
+  const reachable = brokers.filter(({ isFenced, reason }) => mayDescribe && !isFenced && reason === undefined);
   const directories = (await Promise.all(reachable.map(({ id }) => describeDirectories(cluster, id)))).flat();
   const isFull = (id: number) =>
     directories.some(({ broker }) => broker === id) && directories.every(({ broker, isCordoned }) => broker !== id || isCordoned);
   const layout: Layout = {
-    brokers: distinct.map(({ id, rack }) => ({
+    brokers: brokers.map(({ id, rack, isFenced }) => ({
       id,
       rack: rack || null,
       isRetiring: goals?.retiring.includes(id) ?? false,
-      isAvailable: unfenced.has(id) && !isFull(id),
+      isAvailable: !isFenced && !isFull(id),
     })),
-    partitions: topics.flatMap(({ name, partitions: states }) =>
-      states.map(({ partitionIndex: partition, replicaNodes: replicas, isrNodes: isr }) => {
-        return { topic: name ?? '', partition, replicas, isr, replicationFactor: replicas.length, bytes: 0 };
-      }),
-    ),
+    partitions: all,
   };
   return {
-    brokers: reached,
+    brokers,
     mayDescribe,
     // In a KRaft cluster, a Metadata response may name any live broker as the controller. The real controller is the quorum leader.
     controller: quorum === undefined ? controllerId : quorum.leader,
     voters: quorum?.voters,
     observers: (quorum?.observers ?? []).filter((id) => !goals?.retired.includes(id)),
-    clocks: await measureClockSkew(cluster, reachable, probes),
-    certificates: await readCertificates(reachable, probes),
     directories,
     partitions,
+    partitionCount: all.length,
+    replicationFactors,
     layout: mayDescribe ? layout : undefined,
     goals,
+    lacksGoals: brokers.some(({ supportsGoals }) => supportsGoals === false),
   };
 }
 
-async function checkBroker(cluster: Cluster, { id, host, port }: BrokerAddress): Promise<BrokerReachability> {
-  const address = formatAddress({ host, port });
+async function checkBroker(cluster: Cluster, id: number): Promise<Partial<BrokerReachability>> {
   const software = { clientSoftwareName: 'kafka-lite-cluster', clientSoftwareVersion: programVersion() };
   try {
     const request = { ...software, includePrivateApis: true };
     const { apiKeys } = await cluster.send(id, apiVersions, request, { timeoutMs: brokerTimeoutMs, channel: 'doctor' });
-    return { id, address, reached: true, supportsGoals: apiKeys.some(({ apiKey }) => apiKey === describeClusterGoals.key) };
+    return { supportsGoals: apiKeys.some(({ apiKey }) => apiKey === describeClusterGoals.key) };
   } catch (error) {
     if (!(error instanceof NetworkError || error instanceof KafkaError)) throw error;
     const securityError = securityErrorOf(error);
-    return { id, address, reached: false, reason: (securityError ?? error).message, isSecurityError: securityError !== undefined };
+    return { reason: (securityError ?? error).message, isSecurityError: securityError !== undefined };
   }
-}
-
-/**
- * Requests all registered brokers, including fenced brokers, which a Metadata response omits. Returns an empty list if the cluster does not
- * support KIP-1073.
- */
-async function registeredBrokers(cluster: Cluster): Promise<BrokerAddress[]> {
-  const request = { includeClusterAuthorizedOperations: false, includeFencedBrokers: true };
-  const response = await sendIfSupported(() => cluster.send('anyone', describeCluster, request));
-  return (response?.brokers ?? []).map(({ brokerId, host, port, rack }) => ({ id: brokerId, host, port, rack }));
 }
 
 interface QuorumStatus {
@@ -183,60 +220,18 @@ function toVoterStatus({ replicaId, logEndOffset, lastFetchTimestamp, lastCaught
   };
 }
 
-async function readMinIsr(cluster: Cluster, topics: readonly string[]): Promise<Map<string, number>> {
-  const settings = await sendIfSupported(() => readTopicSettings(cluster, topics, [minInsyncReplicas]));
-  return new Map(
-    [...(settings ?? [])].flatMap(([topic, values]) =>
-      values.get(minInsyncReplicas) ? [[topic, Number(values.get(minInsyncReplicas))]] : [],
-    ),
-  );
-}
-
-async function readCertificates(brokers: readonly BrokerAddress[], probes: BrokerProbes): Promise<CertificateExpiry[]> {
-  const expiries = await Promise.all(
-    brokers.map(async (broker) => ({ id: broker.id, remainingMs: await probes.readCertificateRemainingMs(broker) })),
-  );
-  return expiries.flatMap(({ id, remainingMs }) => (remainingMs === undefined ? [] : [{ id, remainingMs }]));
-}
-
-/** Measures the clock skew of each broker that serves HTTP. */
-async function measureClockSkew({ clock }: Cluster, brokers: readonly BrokerAddress[], probes: BrokerProbes): Promise<ClockSkew[]> {
-  const seen = await Promise.all(
-    brokers.map(async (broker) => {
-      const sentAt = clock.now();
-      const date = await probes.readDate(broker);
-      return { id: broker.id, skewMs: minimumSkewMs(date, sentAt, clock.now()) };
-    }),
-  );
-  return seen.flatMap(({ id, skewMs }) => (skewMs === undefined ? [] : [{ id, skewMs }]));
-}
-
 async function describeDirectories(cluster: Cluster, broker: number): Promise<DirectoryStatus[]> {
-  const response = await sendIfSupported(() =>
+  const response = await ifAvailable(() =>
     cluster.send(broker, describeLogDirs, { topics: [] }, { timeoutMs: brokerTimeoutMs, channel: 'doctor' }),
   );
   const reportedBytes = (bytes: bigint) => (bytes < 0n ? undefined : Number(bytes));
-  return (response?.results ?? []).map(
-    ({ errorCode, logDir, totalBytes, usableBytes, isCordoned, hasSlowDisk, setAside, damagedRanges }) => ({
-      broker,
-      path: logDir,
-      isOffline: errorCode !== 'NONE',
-      isCordoned,
-      hasSlowDisk,
-      freeBytes: reportedBytes(usableBytes),
-      totalBytes: reportedBytes(totalBytes),
-      damagedRanges,
-      setAside: setAside.map((item) => ({ ...item, bytes: Number(item.bytes), timeMs: Number(item.timeMs) })),
-    }),
-  );
-}
-
-/** Sends a request. Returns undefined if the broker responds with an error, for example because it does not support the API. */
-async function sendIfSupported<T>(send: () => Promise<T>): Promise<T | undefined> {
-  try {
-    return await send();
-  } catch (error) {
-    if (error instanceof KafkaError) return undefined;
-    throw error;
-  }
+  return (response?.results ?? []).map(({ errorCode, logDir, totalBytes, usableBytes, isCordoned, setAside }) => ({
+    broker,
+    path: logDir,
+    isOffline: errorCode !== 'NONE',
+    isCordoned,
+    freeBytes: reportedBytes(usableBytes),
+    totalBytes: reportedBytes(totalBytes),
+    setAside: setAside.map((item) => ({ ...item, bytes: Number(item.bytes), timeMs: Number(item.timeMs) })),
+  }));
 }

@@ -1,42 +1,39 @@
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { statusApi, useLoad } from '../api.ts';
 import { useServer } from '../server.ts';
-import { type BrokerOrigin, checkConnection, connectedBrokers, otherBrokers, returnToOwnBroker, setBrokers } from './connection.ts';
+import { type BrokerOrigin, connectedBrokers, otherBrokers, setBrokers } from './connection.ts';
+import { Problems } from './health.tsx';
 
-const intervalMs = 5_000;
 const maxLinks = 3;
 
-/** Says which brokers do not respond, and keeps the page connected to one that does. */
-export function BrokerBanner(): JSX.Element | null {
+/** Says on every page what has failed, and which broker the page uses instead of its own. @param error why the health is unknown */
+export function BrokerBanner({ error }: { error: Error | undefined }): JSX.Element {
   const server = useServer();
   useEffect(() => setBrokers(server?.brokers ?? []), [server]);
-  const { data, error } = useLoad(readStatus, [], { everyMs: intervalMs });
   if (error !== undefined)
     return (
       <p class="notice bad" role="alert">
         {error.name === 'KafkaHttpError' ? error.message : 'No broker responds. The page reconnects automatically.'}
-        <OtherBrokers registered={data?.registered} />
+        <OtherBrokers />
       </p>
     );
-  if (data === undefined || data.down.length === 0) return null;
-  const { down, own, current } = data;
+  const { own, current } = connectedBrokers();
   return (
-    <p class="notice warning" role="status">
-      {down.length === 1 ? `Broker ${down[0]} does not respond. ` : `Brokers ${listIds(down)} do not respond. `}
+    <>
+      <Problems level="fail" />
       {own !== undefined && current !== undefined && own !== current && (
-        <>
+        <p class="notice warning" role="status">
           This page was loaded from broker {own.id} and now uses broker {current.id}. To reload it,{' '}
           <a href={pageOn(current)}>open it on broker {current.id}</a>.
-        </>
+        </p>
       )}
-    </p>
+    </>
   );
 }
 
 /** Links to this page on other brokers. The page cannot use them itself if its own broker is retired: they no longer trust its origin. */
-function OtherBrokers({ registered }: { registered: readonly number[] | undefined }): JSX.Element | null {
-  const others = otherBrokers().filter(({ id }) => registered?.includes(id) ?? true);
+function OtherBrokers(): JSX.Element | null {
+  const others = otherBrokers();
   if (others.length === 0) return null;
   return (
     <>
@@ -55,23 +52,4 @@ function OtherBrokers({ registered }: { registered: readonly number[] | undefine
 
 function pageOn({ origin }: BrokerOrigin): string {
   return origin + window.location.pathname + window.location.search;
-}
-
-async function readStatus(signal: AbortSignal) {
-  await checkConnection();
-  const { brokers } = await statusApi.listBrokers({}, { signal });
-  const registered = brokers.map(({ id }) => id);
-  const down = brokers.filter(({ fenced }) => fenced).map(({ id }) => id);
-  const { own, current } = connectedBrokers();
-  if (own === current || own === undefined) return { registered, down, own, current };
-  if (!down.includes(own.id)) await returnToOwnBroker();
-  return {
-    registered,
-    down: [...new Set([...down, ...(connectedBrokers().current === own ? [] : [own.id])])].sort((a, b) => a - b),
-    ...connectedBrokers(),
-  };
-}
-
-function listIds(ids: readonly number[]): string {
-  return `${ids.slice(0, -1).join(', ')} and ${ids.at(-1)}`;
 }

@@ -463,6 +463,17 @@ export type HangingTransaction = {
   fencesProducer: boolean;
 };
 
+export type HealthProblem = {
+  /** `unknown` names something that could not be checked */
+  kind: 'no-controller' | 'offline-partitions' | 'below-min-isr' | 'broker-down' | 'disk-unwritable' | 'missing-records' | 'damaged-records' | 'offline-replicas' | 'backup-stale' | 'bucket-unusable' | 'under-replicated' | 'disk-slow' | 'disk-almost-full' | 'clock-jump' | 'not-voting' | 'no-spare-voter' | 'shared-rack' | 'unbalanced' | 'backup-damaged' | 'certificate-expires' | 'group-behind' | 'unknown';
+  level: 'ok' | 'warn' | 'fail';
+  text: string;
+  /** The consequences and the fix */
+  advice: string | null;
+  broker: number | null;
+  group: string | null;
+};
+
 export type BrokerHistory = {
   broker: number;
   /** Records written per second */
@@ -756,17 +767,6 @@ export interface RouteMethods {
       /** Number of partitions that the broker leads. `null` in a gateway */
       leaders: number | null;
     }[];
-    /** Number of partitions with problems. `null` in a gateway */
-    partitions: {
-      /** Partitions without a leader, which cannot be read or written */
-      withoutLeader: number;
-      /** Partitions with fewer in-sync replicas than `min.insync.replicas` */
-      belowMinIsr: number;
-      /** Partitions with a replica that is not in sync */
-      underReplicated: number;
-    } | null;
-    /** Risks that cause no outage yet, each with its fix, as in `/readyz`. `null` in a gateway */
-    warnings: string[] | null;
     quorum: {
       leaderEpoch: number;
       highWatermark: Int64;
@@ -1970,6 +1970,21 @@ export interface RouteMethods {
     /** Name of the stream. May contain slashes. */
     name: string;
   }, options?: RequestOptions): Promise<void>;
+  /**
+   * List the problems of the cluster, its brokers and its groups.
+   *
+   * `/readyz`, `doctor` and the metrics report the same. It works without a controller. A gateway does not check groups.
+   */
+  getHealth(input?: Record<string, never>, options?: RequestOptions): Promise<{
+    /** `fail`: something has stopped working. `warn`: it works, but needs attention */
+    level: 'ok' | 'warn' | 'fail';
+    /** Id of the active controller. `null` if there is none, or if that is unknown */
+    controller: number | null;
+    /** False without DESCRIBE on the cluster. The problems then omit names */
+    hasNames: boolean;
+    /** The worst come first */
+    problems: HealthProblem[];
+  }>;
 }
 
 /** @internal */
@@ -2047,4 +2062,5 @@ export const routes: Readonly<Record<string, RouteCall>> = {
   appendToStream: {"method":"POST","path":"/v1/stream/{name}","headers":{"streamClosed":"stream-closed","streamSeq":"stream-seq","producerId":"producer-id","producerEpoch":"producer-epoch","producerSeq":"producer-seq"},"body":"body","query":[],"result":"response"},
   readStream: {"method":"GET","path":"/v1/stream/{name}","result":"response"},
   deleteStream: {"method":"DELETE","path":"/v1/stream/{name}","result":"nothing"},
+  getHealth: {"method":"GET","path":"/v1/health","result":"json"},
 };

@@ -1,15 +1,19 @@
 import type { FastifyRequest } from 'fastify';
 import Type from 'typebox';
+import { readHealth } from '#client/health/read-health.ts';
+import { describeKind, describeTrouble, healthLevels, levelOf, type Problem, problemKinds, withoutNames } from '#metadata';
 import { sleep } from '#platform';
+import { asSentence } from '#protocol';
+import type { BrokerInfo } from '../backend.ts';
 import { HttpProblem } from '../errors/problem.ts';
 import { parseWait } from '../records/wait-parameter.ts';
 import { originalApi } from '../route/apis.ts';
 import { notReadyError, type RouteContext } from '../route/context.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
-import { text } from '../route/schemas.ts';
+import { nullable, oneOf, text } from '../route/schemas.ts';
 
-/** Replaces the description of a problem for clients that may not describe the cluster. */
-const hiddenTrouble = 'The cluster has a problem. To see its description, log in as a user with DESCRIBE on the cluster.';
+/** Kubernetes gives a probe 1 s by default. A broker that has not answered by then is reported by the next request. */
+const probeWaitMs = 200;
 const maxWaitMs = 600_000;
 const pollIntervalMs = 100;
 
@@ -18,7 +22,37 @@ const healthCheck = { method: 'GET', api: originalApi, needsLogin: () => false, 
 
 const wait = Type.Optional(text('identifier', { description: 'How long to wait for the status 200, such as `30s`. At most 10 minutes' }));
 
+const ProblemSchema = Type.Object(
+  {
+    kind: oneOf(problemKinds, '`unknown` names something that could not be checked'),
+    level: oneOf(healthLevels),
+    text: Type.String(),
+    advice: nullable(Type.String(), 'The consequences and the fix'),
+    broker: nullable(Type.Integer()),
+    group: nullable(Type.String()),
+  },
+  { title: 'HealthProblem' },
+);
+
 export const healthRoutes: readonly Route[] = [
+  jsonRoute({
+    id: 'getHealth',
+    method: 'GET',
+    path: '/v1/health',
+    tag: 'Cluster',
+    summary: 'List the problems of the cluster, its brokers and its groups',
+    description: '`/readyz`, `doctor` and the metrics report the same. It works without a controller. A gateway does not check groups.',
+    response: Type.Object({
+      level: oneOf(healthLevels, '`fail`: something has stopped working. `warn`: it works, but needs attention'),
+      controller: nullable(Type.Integer(), 'Id of the active controller. `null` if there is none, or if that is unknown'),
+      hasNames: Type.Boolean({ description: 'False without DESCRIBE on the cluster. The problems then omit names' }),
+      problems: Type.Array(ProblemSchema, { description: 'The worst come first' }),
+    }),
+    async handle(_, { cluster }) {
+      const { controllerId, hasNames, problems } = await readHealth(cluster);
+      return { level: levelOf(problems), controller: controllerId, hasNames, problems: problems.map(problemToJson) };
+    },
+  }),
   jsonRoute({
     ...healthCheck,
     id: 'checkHealth',
@@ -39,12 +73,10 @@ export const healthRoutes: readonly Route[] = [
       const { server, broker } = context;
       const { ready, why } = server.readiness();
       if (!ready) throw notReadyError(why);
-      const { trouble, ...counts } = broker?.health() ?? { trouble: undefined };
       const health = {
         ...(broker && { broker: broker.id }),
         clusterId: server.clusterId() ?? null,
-        trouble: trouble === undefined ? null : maySeeTopicNames(context) ? trouble : hiddenTrouble,
-        ...counts,
+        ...(broker === undefined ? { trouble: null } : verdictToJson(await broker.readHealth(probeWaitMs), maySeeTopicNames(context))),
       };
       const failure = broker?.findProbeFailure();
       if (failure !== undefined) throw new HttpProblem(503, 'NOT_READY', failure.why, { details: { status: failure.status, ...health } });
@@ -89,6 +121,24 @@ export const healthRoutes: readonly Route[] = [
     },
   }),
 ];
+
+function problemToJson({ kind, text, advice, broker, group }: Problem) {
+  const { level } = describeKind(kind);
+  return { kind, level, text: asSentence(text), advice: advice ?? null, broker: broker ?? null, group: group ?? null };
+}
+
+function verdictToJson({ problems: all, counts }: Awaited<ReturnType<BrokerInfo['readHealth']>>, hasNames: boolean) {
+  const problems = hasNames ? all : withoutNames(all);
+  const warnings = problems.filter(({ kind }) => describeKind(kind).field === 'warnings');
+  return {
+    trouble: describeTrouble(problems) ?? null,
+    brokersOutOfService: problems.filter(({ kind }) => kind === 'broker-down').map(({ broker }) => broker),
+    ...counts,
+    warnings: warnings.map(({ text, advice }) => `${asSentence(text)} ${advice}`),
+    health: levelOf(problems),
+    problems: problems.map(problemToJson),
+  };
+}
 
 /** Everyone may use these routes, but not everyone may learn the names of topics. */
 function maySeeTopicNames({ caller }: RouteContext): boolean {

@@ -106,18 +106,6 @@ export const clusterRoutes: readonly Route[] = [
           leaders: nullable(Type.Integer(), 'Number of partitions that the broker leads. `null` in a gateway'),
         }),
       ),
-      partitions: nullable(
-        Type.Object({
-          withoutLeader: Type.Integer({ description: 'Partitions without a leader, which cannot be read or written' }),
-          belowMinIsr: Type.Integer({ description: 'Partitions with fewer in-sync replicas than `min.insync.replicas`' }),
-          underReplicated: Type.Integer({ description: 'Partitions with a replica that is not in sync' }),
-        }),
-        'Number of partitions with problems. `null` in a gateway',
-      ),
-      warnings: nullable(
-        Type.Array(Type.String()),
-        'Risks that cause no outage yet, each with its fix, as in `/readyz`. `null` in a gateway',
-      ),
       quorum: Type.Object({
         leaderEpoch: Type.Integer(),
         highWatermark: Int64,
@@ -128,7 +116,6 @@ export const clusterRoutes: readonly Route[] = [
     async handle(_, { cluster, broker: own }) {
       const [{ clusterId, brokers }, quorum] = await Promise.all([describeBrokers(cluster), readQuorum(cluster)]);
       const leaders = own && (await countLeaders(cluster));
-      const health = own?.health();
       return {
         clusterId,
         controller: quorum.leaderId,
@@ -136,15 +123,6 @@ export const clusterRoutes: readonly Route[] = [
           ...brokerToJson(broker),
           leaders: leaders === undefined ? null : (leaders.get(broker.brokerId) ?? 0),
         })),
-        partitions:
-          health === undefined
-            ? null
-            : {
-                withoutLeader: health.partitionsWithoutLeader,
-                belowMinIsr: health.partitionsBelowMinIsr,
-                underReplicated: health.partitionsUnderReplicated,
-              },
-        warnings: health === undefined ? null : [...health.warnings],
         quorum: quorumToJson(quorum),
       };
     },

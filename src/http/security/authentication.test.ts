@@ -125,7 +125,10 @@ test.each([
   { protocol: 'PLAINTEXT', isShown: true },
   { protocol: 'SASL_PLAINTEXT', isShown: false },
 ] as const)('on a $protocol port, /readyz has the rights of an anonymous user: $isShown', async ({ protocol, isShown }) => {
-  backend.missing.trouble = 'Partition salaries-0 has no leader.';
+  backend.problems = [
+    { kind: 'offline-partitions', text: 'salaries-0 has no leader' },
+    { kind: 'group-behind', group: 'salaries', text: '', advice: 'Read salaries.' },
+  ];
 
   const response = await get('/readyz', undefined, protocol);
 

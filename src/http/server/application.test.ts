@@ -117,18 +117,21 @@ describe('the HTTP API', () => {
   test('GET /readyz returns 200 and reports no problems for a healthy cluster', async () => {
     expect((await listener.inject('/readyz')).body).toBe(
       '{"status":"ready","broker":1,"clusterId":"fake-cluster","trouble":null,"brokersOutOfService":[],' +
-        '"partitionsWithoutLeader":0,"partitionsBelowMinIsr":0,"partitionsUnderReplicated":0,"votes":true,"partitionsNotInSync":0,"warnings":[]}',
+        '"votes":true,"partitionsNotInSync":0,"warnings":[],"health":"ok","problems":[]}',
     );
   });
 
   test('GET /readyz returns 200 even if other brokers have problems, and describes these problems', async () => {
-    backend.missing = { ...backend.missing, trouble: '1 partition has no leader (wide-0)', partitionsWithoutLeader: 1 };
+    backend.problems = [
+      { kind: 'offline-partitions', text: '1 partition has no leader (wide-0)' },
+      { kind: 'group-behind', group: 'g', text: 'g is behind' },
+    ];
 
     const response = await listener.inject('/readyz');
 
     expect([response.statusCode, response.json()]).toMatchObject([
       200,
-      { trouble: '1 partition has no leader (wide-0)', partitionsWithoutLeader: 1 },
+      { trouble: '1 partition has no leader (wide-0)', health: 'fail', problems: [{ level: 'fail' }, { level: 'warn', group: 'g' }] },
     ]);
   });
 });

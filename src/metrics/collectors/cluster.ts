@@ -1,4 +1,4 @@
-import { type PartitionImage, readGoals, warningKinds } from '#metadata';
+import { type PartitionImage, readGoals } from '#metadata';
 import { defineCounter, defineGauge } from '../definition.ts';
 import type { Collector, ScrapeContext } from '../metric-samples.ts';
 
@@ -54,12 +54,6 @@ const uncleanElections = defineCounter(
   'Unclean leader elections by this broker as the controller. They can lose committed records.',
 );
 const partitionCountOfTopic = defineGauge('kafka_topic_partitions', 'controller', ['topic'], 'Number of partitions of the topic.');
-const clusterWarning = defineGauge(
-  'kafkalite_cluster_warning',
-  'controller',
-  ['kind'],
-  '1 while /readyz and `doctor` show this warning, else 0. The label kind is no-spare-voter, shared-rack, unbalanced, backup-stale or backup-damaged.',
-);
 const openGoals = defineGauge(
   'kafkalite_cluster_goals',
   'controller',
@@ -87,14 +81,13 @@ export function clusterCollector(): Collector {
       leaderElections,
       uncleanElections,
       partitionCountOfTopic,
-      clusterWarning,
       openGoals,
     ],
     collect: collectClusterMetrics,
   };
 }
 
-function collectClusterMetrics({ telemetry: { services, changes, clusterWarnings }, samples }: ScrapeContext): void {
+function collectClusterMetrics({ telemetry: { services, changes }, samples }: ScrapeContext): void {
   const { image, controller } = services;
   samples.set(leaderElections, changes.elections);
   samples.set(uncleanElections, changes.uncleanElections);
@@ -115,8 +108,6 @@ function collectClusterMetrics({ telemetry: { services, changes, clusterWarnings
   samples.set(partitionCount, partitionImages.length);
   samples.set(offlinePartitionCount, partitionImages.filter(({ leader }) => leader < 0).length);
   samples.set(nonPreferredLeaderCount, partitionImages.filter(hasNonPreferredLeader).length);
-  const warnings = clusterWarnings();
-  for (const kind of warningKinds) samples.set(clusterWarning, Number(warnings.some((warning) => warning.kind === kind)), kind);
   const { retiring, balance, replicationFactors } = readGoals(image);
   samples.set(openGoals, retiring.length, 'retire');
   samples.set(openGoals, Number(balance), 'balance');

@@ -4,6 +4,7 @@ import { backupCollector } from './backup.ts';
 import { clientMetricsCollector } from './client-metrics.ts';
 import { clusterCollector } from './cluster.ts';
 import { groupCollector } from './groups.ts';
+import { healthCollector } from './health.ts';
 import { type HttpLatencySource, httpCollector } from './http.ts';
 import { logCollector } from './logs.ts';
 import { partitionCollector } from './partitions.ts';
@@ -30,6 +31,7 @@ export interface CollectorDependencies {
  */
 export function createCollectors({ cluster, http, process }: CollectorDependencies): readonly Collector[] {
   return [
+    healthCollector(),
     clusterCollector(),
     partitionCollector(),
     trafficCollector(),

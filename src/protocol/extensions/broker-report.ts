@@ -34,6 +34,8 @@ export interface ActivityReports {
   /** The consumers of some partitions, which are given as `topic-partition`. */
   readonly fetches: { readonly query: { readonly partitions: readonly string[] }; readonly result: readonly FetchingConsumer[] };
   readonly backup: { readonly query: object; readonly result: BackupBacklog };
+  /** Each is a `Problem`. */
+  readonly problems: { readonly query: object; readonly result: readonly object[] };
   readonly history: { readonly query: { readonly periodMs: number }; readonly result: HistoryReport };
 }
 

@@ -7,6 +7,7 @@ import { alterClusterGoals, describeClusterGoals } from './cluster-goals.ts';
 import { compareClusters } from './compare-clusters.ts';
 import { giveUpRange, readIntactBatches } from './damaged-ranges.ts';
 import { describeBackup } from './describe-backup.ts';
+import { describeHealth } from './describe-health.ts';
 import { describeGroupHistory } from './group-history.ts';
 import { describeReplicas, electDesignatedLeaders, salvageReplica } from './offline-partitions.ts';
 import { restoreRecords } from './restore-records.ts';
@@ -34,5 +35,6 @@ export const privateApis: ReadonlyMap<number, Api> = new Map(
     compareClusters,
     readIntactBatches,
     giveUpRange,
+    describeHealth,
   ].map((api: Api) => [api.key, api]),
 );

@@ -148,6 +148,7 @@ export const accessByRoute: Readonly<Record<string, RequiredAccess>> = {
   'DELETE /v1/goals/balance': alterCluster,
   'PUT /v1/goals/replication-factor/{topic}': alterCluster,
   'DELETE /v1/goals/replication-factor/{topic}': alterCluster,
+  'GET /v1/health': { needs: [], note: 'The names of topics, groups and paths need DESCRIBE on the cluster.' },
   'GET /v1/brokers': { needs: [] },
   'GET /v1/brokers/{broker}': describeCluster,
   'GET /v1/brokers/{broker}/metrics': describeCluster,

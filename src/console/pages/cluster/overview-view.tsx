@@ -6,13 +6,11 @@ import { GoalProgress } from '../../components/goals/goal-progress.tsx';
 import { useGoals } from '../../components/goals/use-goals.ts';
 import { Icon } from '../../components/icon.tsx';
 import { LoadResult } from '../../components/load-result.tsx';
+import { lacksController, Problems, useHealth } from '../../connection/health.tsx';
 import { useFeature, useMayChange } from '../../server.ts';
 import { BrokerTable } from './brokers/broker-table.tsx';
 import { BalanceDialog } from './goal-dialogs.tsx';
-import { ProblemText } from './problem-text.tsx';
-import { findProblems } from './problems.ts';
 import { QuorumTable } from './quorum-table.tsx';
-import type { Cluster, LogDir } from './types.ts';
 import { useDisks } from './use-disks.ts';
 
 const intervalMs = 2_000;
@@ -20,7 +18,12 @@ const intervalMs = 2_000;
 /** Brokers, goals, quorum and problems of the cluster. */
 export function OverviewView(): JSX.Element {
   const hasFaults = useFeature('faults');
-  const { data: cluster, error, reload } = useLoad((signal) => api.getCluster({}, { signal }), [], { everyMs: intervalMs });
+  const health = useHealth();
+  const isStale = lacksController(health);
+  const load = async (signal: AbortSignal) =>
+    isStale ? { brokers: (await api.listBrokers({}, { signal })).brokers } : { cluster: await api.getCluster({}, { signal }) };
+  const { data, error, reload } = useLoad(load, [isStale], { everyMs: intervalMs });
+  const cluster = data?.cluster;
   const { data: faults, reload: reloadFaults } = useLoad(
     async (signal) => (hasFaults ? (await api.listFaults({}, { signal })).brokers : []),
     [hasFaults],
@@ -38,10 +41,18 @@ export function OverviewView(): JSX.Element {
   return (
     <>
       <LoadResult error={error} what="cluster" needs="DESCRIBE on the cluster" retry={reload} />
-      {cluster !== undefined && <Problems cluster={cluster} disks={disks} />}
+      <Problems level="warn" />
+      {health?.level === 'ok' && <p class="cluster-state good">The cluster has no problems.</p>}
       {goals !== undefined && <GoalProgress goals={goals} onChanged={refresh} />}
       {(cluster !== undefined || error === undefined) && (
-        <BrokerTable cluster={cluster} faults={faults ?? []} disks={disks} goals={goals} onChanged={refresh} />
+        <BrokerTable
+          brokers={cluster?.brokers ?? data?.brokers ?? []}
+          cluster={cluster}
+          faults={faults ?? []}
+          disks={disks}
+          goals={goals}
+          onChanged={refresh}
+        />
       )}
       {goals !== undefined && (
         <p class="cluster-actions">
@@ -57,19 +68,5 @@ export function OverviewView(): JSX.Element {
       {isBalancing && <BalanceDialog onStarted={refresh} onClose={() => setBalancing(false)} />}
       {cluster !== undefined && <QuorumTable cluster={cluster} />}
     </>
-  );
-}
-
-function Problems({ cluster, disks }: { cluster: Cluster; disks: ReadonlyMap<number, readonly LogDir[]> | undefined }): JSX.Element {
-  const problems = findProblems(cluster, disks);
-  if (problems.length === 0) return <p class="cluster-state good">The cluster has no problems.</p>;
-  return (
-    <ul class="notice warning cluster-problems" aria-label="Problems">
-      {problems.map((problem) => (
-        <li key={problem}>
-          <ProblemText text={problem} />
-        </li>
-      ))}
-    </ul>
   );
 }

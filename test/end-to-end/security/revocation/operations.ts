@@ -218,7 +218,7 @@ export const withoutRecords: readonly string[] = [
     ConsumerGroupDescribe GetTelemetrySubscriptions PushTelemetry ListConfigResources DescribeTopicPartitions ShareGroupHeartbeat
     ShareGroupDescribe ShareAcknowledge StreamsGroupHeartbeat StreamsGroupDescribe DescribeShareGroupOffsets AlterShareGroupOffsets
     DeleteShareGroupOffsets StreamsGroupTopologyDescriptionUpdate AlterCertificates DescribeCertificates IssueCertificate
-    DescribeReplicas SalvageReplica GiveUpRange DescribeGroupHistory`.split(/\s+/),
+    DescribeReplicas SalvageReplica GiveUpRange DescribeGroupHistory DescribeHealth`.split(/\s+/),
 ];
 
 /** Starts an HTTP request. The second part of its body is sent when the operation is finished. */

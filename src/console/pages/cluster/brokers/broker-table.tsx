@@ -5,20 +5,24 @@ import { api } from '../../../api.ts';
 import { DataTable } from '../../../components/data-table.tsx';
 import type { Goals } from '../../../components/goals/types.ts';
 import { notify } from '../../../components/toasts.tsx';
+import { isDown, useHealth } from '../../../connection/health.tsx';
 import { formatCount, formatDuration } from '../../../format.ts';
 import { useMayChange, useServer } from '../../../server.ts';
 import { RetireDialog } from '../goal-dialogs.tsx';
 import type { BrokerFaults, Cluster, LogDir } from '../types.ts';
 import { FaultDialog } from './fault-dialog.tsx';
 
+type Broker = Omit<Cluster['brokers'][number], 'leaders'> & { readonly leaders?: number | null };
+
 interface Row {
   readonly id: number;
-  readonly broker: Cluster['brokers'][number] | undefined;
+  readonly broker: Broker | undefined;
   readonly faults: BrokerFaults | undefined;
 }
 
 export interface BrokerTableProps {
-  /** Undefined until it is loaded. Without a controller, the table still lists the brokers that can be started. */
+  readonly brokers: readonly Broker[];
+  /** Undefined until it is loaded, and without a controller. */
   readonly cluster: Cluster | undefined;
   /** Empty if brokers cannot be stopped from the page. */
   readonly faults: readonly BrokerFaults[];
@@ -28,17 +32,16 @@ export interface BrokerTableProps {
   onChanged(): void;
 }
 
-export function BrokerTable({ cluster, faults, disks, goals, onChanged }: BrokerTableProps): JSX.Element {
+export function BrokerTable({ brokers, cluster, faults, disks, goals, onChanged }: BrokerTableProps): JSX.Element {
   const [selected, select] = useState<number>();
   const [toRetire, setToRetire] = useState<number>();
   const mayChange = useMayChange();
+  const health = useHealth();
   const isFaulty = faults.length > 0 && (mayChange || useServer() === undefined);
-  const ids = [...new Set([...(cluster?.brokers ?? []), ...faults.map(({ broker }) => ({ id: broker }))].map(({ id }) => id))];
+  const ids = [...new Set([...brokers, ...faults.map(({ broker }) => ({ id: broker }))].map(({ id }) => id))];
   const rows = ids
     .sort((a, b) => a - b)
-    .map(
-      (id): Row => ({ id, broker: cluster?.brokers.find((each) => each.id === id), faults: faults.find(({ broker }) => broker === id) }),
-    );
+    .map((id): Row => ({ id, broker: brokers.find((each) => each.id === id), faults: faults.find(({ broker }) => broker === id) }));
   const isRetiring = (id: number) => goals?.retiring.includes(id) ?? false;
   const staying = rows.filter(({ id, broker }) => broker !== undefined && !isRetiring(id));
   const recover = async (broker: number) => {
@@ -61,7 +64,9 @@ export function BrokerTable({ cluster, faults, disks, goals, onChanged }: Broker
           {
             title: 'State',
             render: (row) => {
-              const { text, kind } = goals?.retired.includes(row.id) ? { text: 'Retired', kind: 'muted' } : stateOf(row);
+              const { text, kind } = goals?.retired.includes(row.id)
+                ? { text: 'Retired', kind: 'muted' }
+                : stateOf(row, isDown(health, row.id));
               return (
                 <>
                   <span class={`badge ${kind}`}>{text}</span> {isRetiring(row.id) && <span class="badge warning">Retiring</span>}
@@ -151,22 +156,13 @@ function hasFaults(faults: BrokerFaults | undefined): boolean {
 }
 
 /** The state of a broker in words, and the kind of badge for it. */
-function stateOf({
-  broker,
-  faults,
-}: {
-  broker: Pick<Cluster['brokers'][number], 'fenced'> | undefined;
-  faults: BrokerFaults | undefined;
-}): {
-  text: string;
-  kind: 'good' | 'warning' | 'bad' | '';
-} {
+function stateOf({ broker, faults }: Row, isMissing: boolean): { text: string; kind: 'good' | 'warning' | 'bad' | '' } {
   if (faults?.state === 'stopped') return { text: 'Stopped', kind: 'bad' };
   if (faults?.state === 'paused') return { text: 'Paused', kind: 'bad' };
   if (faults?.isolated) return { text: 'Isolated', kind: 'bad' };
   if (broker === undefined) return { text: 'Unknown', kind: '' };
   // A broker that has just started is fenced, too, until it has caught up.
-  if (broker.fenced) return { text: faults === undefined ? 'Does not respond' : 'Starting', kind: 'warning' };
+  if (isMissing) return faults === undefined ? { text: 'Down', kind: 'bad' } : { text: 'Starting', kind: 'warning' };
   if (faults !== undefined && faults.delayMs > 0) return { text: `Delayed by ${formatDuration(faults.delayMs / 1000)}`, kind: 'warning' };
   return { text: 'Running', kind: 'good' };
 }

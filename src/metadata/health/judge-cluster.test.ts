@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Layout } from './layout.ts';
-import { findLayoutWarnings, findQuorumWarnings } from './warnings.ts';
+import type { Layout } from '../goals/layout.ts';
+import { judgeCluster, judgeLayout, PartitionHealth } from './judge-cluster.ts';
 
 /** Builds a layout with brokers 1, 2 and so on in these racks, and ten equal partitions for each list of replicas. */
 function buildLayout(racks: string, ...assignments: number[][]): Layout {
@@ -16,7 +16,7 @@ test.each([
   { layout: buildLayout('aaa', [1, 2], [2, 1]), expected: ['unbalanced'] },
   { layout: buildLayout('aabb', [1, 2], [2, 1], [3, 4], [4, 3]), expected: ['shared-rack'] },
 ])('a layout gets the warnings $expected', ({ layout, expected }) => {
-  expect(findLayoutWarnings(layout).map(({ kind }) => kind)).toEqual(expected);
+  expect(judgeLayout(layout).map(({ kind }) => kind)).toEqual(expected);
 });
 
 test.each([
@@ -24,11 +24,18 @@ test.each([
   { voters: 1, down: [], brokers: 2, advice: 'at least three brokers' },
   { voters: 2, down: [], brokers: 2, advice: 'at least three brokers' },
   { voters: 3, down: [], brokers: 3, advice: undefined },
-  { voters: 3, down: [2], brokers: 3, advice: 'cluster retire 2' },
+  { voters: 3, down: [2], brokers: 3, advice: 'Start broker 2' },
   { voters: 5, down: [2], brokers: 5, advice: undefined },
   { voters: 5, down: [2, 4], brokers: 5, advice: 'Start brokers 2 and 4' },
 ])('with $brokers brokers and $voters voters, of which $down are down, the advice is $advice', ({ voters, down, brokers, advice }) => {
-  expect(findQuorumWarnings(voters, down, brokers)).toMatchObject(
+  const facts = {
+    brokers: Array.from({ length: brokers }, (_, id) => ({ id, state: 'running' as const, isCordoned: false, hasSlowDisk: false })),
+    noController: undefined,
+    partitions: new PartitionHealth(),
+    layout: [],
+  };
+
+  expect(judgeCluster({ ...facts, voters: { count: voters, down } })).toMatchObject(
     advice === undefined ? [] : [{ advice: expect.stringContaining(advice) }],
   );
 });

@@ -1,0 +1,94 @@
+import { type BrokerImage, mergeProblems, type Problem, withoutNames } from '#metadata';
+import { type Clock, getOrInsert, NetworkError } from '#platform';
+import { KafkaError } from '#protocol';
+import { describeHealth } from '#protocol/extensions/describe-health.ts';
+import type { ReportReader } from '../activity/report-request.ts';
+import type { BrokerStatus } from '../membership/broker-status.ts';
+import { handler } from '../requests/handler.ts';
+import type { LocalCluster } from '../requests/local-cluster.ts';
+import type { Uses } from '../services.ts';
+import type { HealthSource } from './health-source.ts';
+import type { LocalHealth } from './local-health.ts';
+import { RecentAnswer } from './recent-answer.ts';
+
+const brokerIntervalMs = 1_000;
+const groupIntervalMs = 5_000;
+/** Both waits leave time to respond: to the broker that asks for a report, and to a client that has a timeout of 3 s. */
+const groupWaitMs = 500;
+const brokerWaitMs = 2_000;
+
+export interface ClusterHealthOptions {
+  readonly local: LocalHealth;
+  readonly status: Pick<BrokerStatus, 'findController'>;
+  readonly clock: Clock;
+  cluster(): LocalCluster;
+  readonly readReport: ReportReader;
+  hasGroups(): boolean;
+}
+
+/**
+ * The one verdict on health: the problems in the metadata, and those that each broker knows about itself and its groups. Every broker
+ * gives the whole verdict. It asks the others only when somebody wants to know.
+ */
+export class ClusterHealth implements HealthSource {
+  readonly #options: ClusterHealthOptions;
+  readonly #groups: RecentAnswer<Problem[]>;
+  /** A broker that restarts or is unfenced gets a new image, so its earlier answer no longer counts. */
+  readonly #reports = new WeakMap<BrokerImage, RecentAnswer<readonly Problem[]>>();
+
+  constructor(options: ClusterHealthOptions) {
+    this.#options = options;
+    this.#groups = new RecentAnswer(options.clock, groupIntervalMs, async () => {
+      if (!options.hasGroups()) return [];
+      const { findGroupProblems } = await import('#client/health/group-problems.ts');
+      return findGroupProblems(options.cluster(), options.cluster().nodeId);
+    });
+  }
+
+  async read(waitMs = brokerWaitMs): Promise<{ controllerId: number | null; problems: Problem[] }> {
+    const { local, status } = this.#options;
+    const cluster = this.#options.cluster();
+    const others = cluster.metadata.brokers.all().filter(({ id }) => id !== cluster.nodeId);
+    const [own, reports] = await Promise.all([this.report(waitMs), Promise.all(others.map((broker) => this.#ask(broker, waitMs)))]);
+    const controller = status.findController();
+    const controllerId = controller.state === 'found' ? controller.id : null;
+    const silent = reports.filter(({ isSilent }) => isSilent).map(({ id }) => id);
+    // The controller comes first, because only it knows why the backup has stopped.
+    const all = [{ id: cluster.nodeId, problems: own }, ...reports].sort((a, b) => +(b.id === controllerId) - +(a.id === controllerId));
+    return { controllerId, problems: mergeProblems([...all.map(({ problems }) => problems), local.ofCluster(silent)]) };
+  }
+
+  async report(waitMs = groupWaitMs): Promise<Problem[]> {
+    const { local, cluster } = this.#options;
+    const ofGroups = await this.#groups.read(Math.min(waitMs, groupWaitMs));
+    const broker = cluster().nodeId;
+    return [...local.ofBroker(), ...(ofGroups ?? [{ kind: 'unknown', broker, text: `broker ${broker} is still checking its groups` }])];
+  }
+
+  async #ask(broker: BrokerImage, waitMs: number): Promise<{ id: number; problems: readonly Problem[]; isSilent?: boolean }> {
+    const { clock, readReport } = this.#options;
+    const { id, fenced } = broker;
+    const create = () => new RecentAnswer(clock, brokerIntervalMs, () => readReport(id, 'problems', {}) as Promise<Problem[]>);
+    // A fenced broker is a problem already. It is asked only because it may know the reason, such as a disk that hangs.
+    const unknown = (why: string): Problem[] => (fenced ? [] : [{ kind: 'unknown', broker: id, text: `broker ${id} ${why}` }]);
+    try {
+      return { id, problems: (await getOrInsert(this.#reports, broker, create).read(waitMs)) ?? unknown('has not reported its state yet') };
+    } catch (error) {
+      if (error instanceof NetworkError) return { id, problems: [], isSilent: true };
+      if (error instanceof KafkaError) return { id, problems: unknown(`cannot report its state (${error.errorName})`) };
+      throw error;
+    }
+  }
+}
+
+/** DescribeHealth. Everyone may learn what is wrong, but not the names of topics, groups and paths. */
+export const handleDescribeHealth = handler(
+  describeHealth,
+  { versions: '0', access: 'per resource' },
+  async (_request, { caller }, { health }: Uses<'health'>) => {
+    const { controllerId, problems } = await health.read();
+    const hasNames = caller.mayAsFilter('describe', 'cluster');
+    const shown = (hasNames ? problems : withoutNames(problems)).map((problem) => ({ ...problem, broker: problem.broker ?? -1 }));
+    return { errorCode: 'NONE' as const, controllerId: controllerId ?? -1, hasNames, problems: shown };
+  },
+);

@@ -1,0 +1,135 @@
+import {
+  adviceOnDisk,
+  areAllDirectoriesCordoned,
+  currentLayout,
+  describeTrouble,
+  type EffectiveConfigs,
+  judgeCluster,
+  judgeLayout,
+  type MetadataImage,
+  mergeProblems,
+  PartitionHealth,
+  type Problem,
+  replicationFactorOf,
+} from '#metadata';
+import { pluralize } from '#notation';
+import type { Clock } from '#platform';
+import type { Raft } from '#raft';
+import type { ReplicaManager } from '#replication';
+import { certificateAdvice, describeExpiry } from '#security';
+import type { LogDirectory } from '#storage';
+import type { KafkaServer } from '#transport';
+import type { BrokerStatus } from '../membership/broker-status.ts';
+import { countPartitionsNotInSync, findAwaitedVoters, findDownVoters } from '../membership/quorum-status.ts';
+import { oncePerImage } from '../once-per-image.ts';
+
+export interface LocalHealthOptions {
+  readonly nodeId: number;
+  readonly clock: Clock;
+  readonly servers: readonly KafkaServer[];
+  readonly raft: Raft;
+  readonly configs: EffectiveConfigs;
+  readonly logDirectory: LogDirectory;
+  readonly replicaManager: Pick<ReplicaManager, 'repairs' | 'partitions' | 'describeRecordsMissingOnLeaders'>;
+  readonly status: Pick<BrokerStatus, 'findController' | 'backup'>;
+  image(): MetadataImage;
+}
+
+const kindOfDiskState = { low: 'disk-almost-full', slow: 'disk-slow', full: 'disk-unwritable', hung: 'disk-unwritable' } as const;
+
+/** The problems that a broker knows without a request: its own, and those in its metadata. */
+export class LocalHealth {
+  readonly #options: LocalHealthOptions;
+  readonly #countNotInSync = oncePerImage((image) => countPartitionsNotInSync(this.#options.nodeId, image));
+  readonly #judgeLayout = oncePerImage((image) => judgeLayout(currentLayout(image)));
+  readonly #checkPartitions = oncePerImage((image) => checkPartitions(image, this.#options.configs));
+
+  constructor(options: LocalHealthOptions) {
+    this.#options = options;
+  }
+
+  /** What is wrong now, for the log. DiskMonitor logs by itself that the disk of this broker is slow or almost full. */
+  get trouble(): string | undefined {
+    const own = this.ofBroker().filter(({ kind }) => kind !== 'disk-slow' && kind !== 'disk-almost-full');
+    return describeTrouble(mergeProblems([own, this.ofCluster([])]));
+  }
+
+  /** @param silent the brokers that have not responded to this one */
+  ofCluster(silent: readonly number[]): Problem[] {
+    const { raft, status } = this.#options;
+    const image = this.#options.image();
+    const controller = status.findController();
+    if (controller.state === 'unknown') return [{ kind: 'unknown', text: controller.why }];
+    const problems = judgeCluster({
+      brokers: image.brokers.all().map((broker) => ({
+        id: broker.id,
+        state: broker.fenced ? 'fenced' : silent.includes(broker.id) ? 'silent' : 'running',
+        isCordoned: areAllDirectoriesCordoned(broker),
+        hasSlowDisk: broker.hasSlowDisk,
+      })),
+      noController: controller.state === 'missing' ? controller.why : undefined,
+      voters: { count: raft.committedVoters.length, down: findDownVoters(raft, image) },
+      partitions: this.#checkPartitions(image),
+      layout: this.#judgeLayout(image),
+    });
+    for (const broker of findAwaitedVoters(raft.committedVoters, image))
+      problems.push({ kind: 'not-voting', broker, text: `broker ${broker} is not a voter of the metadata quorum yet` });
+    return problems;
+  }
+
+  /** The problems that only this broker can know. Other brokers ask for them. */
+  ofBroker(): Problem[] {
+    const { nodeId, clock, servers, logDirectory, replicaManager, status, image } = this.#options;
+    const problems: Problem[] = [];
+    const add = (kind: Problem['kind'], text: string | undefined | false, advice?: string) => {
+      if (text) problems.push({ kind, broker: nodeId, text: `on broker ${nodeId}, ${text}`, advice });
+    };
+    const { state, problem } = logDirectory.monitor;
+    const isKnownAsSlow = state === 'slow' && image().brokers.get(nodeId)?.hasSlowDisk;
+    if (logDirectory.state === 'offline') add('disk-unwritable', `${logDirectory.path} is offline`, adviceOnDisk['disk-unwritable']);
+    else if (state !== 'ok' && !isKnownAsSlow) add(kindOfDiskState[state], problem, adviceOnDisk[kindOfDiskState[state]]);
+    const offline = replicaManager.partitions.offline.size;
+    add(
+      'offline-replicas',
+      offline > 0 && `${pluralize(offline, 'replica')} cannot be used`,
+      "The broker's log has the names and reasons.",
+    );
+    add('missing-records', replicaManager.describeRecordsMissingOnLeaders());
+    add('damaged-records', replicaManager.repairs.describe());
+    add('clock-jump', logDirectory.retentionClock.problem);
+    add('bucket-unusable', status.backup?.trouble);
+    for (const { listener, certificateExpiresAt = Number.POSITIVE_INFINITY } of servers) {
+      const expiry = describeExpiry(certificateExpiresAt - clock.now());
+      add('certificate-expires', expiry && `the certificate of listener ${listener.name} ${expiry}`, certificateAdvice);
+    }
+    return [...problems, ...(status.backup?.monitor.findProblems() ?? [])];
+  }
+
+  /** The numbers in /readyz. Those of the cluster's partitions are null while the metadata may be stale. */
+  counts() {
+    const { raft, status } = this.#options;
+    const image = this.#options.image();
+    const partitions = status.findController().state === 'found' ? this.#checkPartitions(image) : undefined;
+    return {
+      partitionsWithoutLeader: partitions?.withoutLeader.count ?? null,
+      partitionsBelowMinIsr: partitions?.belowMinIsr.count ?? null,
+      partitionsUnderReplicated: partitions?.underReplicated.count ?? null,
+      // A broker with a new disk has recovered when it votes and is in all its ISRs. Only then may the next disk be replaced.
+      votes: raft.isVoter,
+      partitionsNotInSync: this.#countNotInSync(image),
+    };
+  }
+}
+
+function checkPartitions(image: MetadataImage, configs: EffectiveConfigs): PartitionHealth {
+  const health = new PartitionHealth();
+  for (const { name, partitions } of image.topics.all()) {
+    /** min.insync.replicas by replication factor. It would take long to parse the setting for each partition. */
+    const minimums: number[] = [];
+    for (const partition of partitions) {
+      const factor = replicationFactorOf(partition);
+      health.add(name, partition, factor, () => (minimums[factor] ??= configs.minInsyncReplicasWith(image, name, factor)));
+    }
+  }
+  return health;
+}

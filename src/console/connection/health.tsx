@@ -1,0 +1,70 @@
+import { createContext, type JSX } from 'preact';
+import { useContext } from 'preact/hooks';
+import { type Loaded, statusApi, useLoad } from '../api.ts';
+import { WithCode } from '../components/with-code.tsx';
+import { Link, pathOf } from '../router.tsx';
+import { checkConnection, connectedBrokers, returnToOwnBroker } from './connection.ts';
+
+export type Health = Awaited<ReturnType<typeof statusApi.getHealth>>;
+type Problem = Health['problems'][number];
+
+const intervalMs = 3_000;
+
+export const HealthContext = createContext<Health | undefined>(undefined);
+
+/** The verdict of the brokers on health. Undefined while it is unknown: pages must not show an earlier one. */
+export function useHealth(): Health | undefined {
+  return useContext(HealthContext);
+}
+
+/** Polls the verdict, and keeps the page connected to a broker that responds. */
+export function usePolledHealth(): Loaded<Health> {
+  const load = async (signal: AbortSignal) => {
+    await checkConnection();
+    const health = await statusApi.getHealth({}, { signal });
+    const { own, current } = connectedBrokers();
+    if (own !== undefined && own !== current && !isDown(health, own.id)) await returnToOwnBroker();
+    return health;
+  };
+  const loaded = useLoad(load, [], { everyMs: intervalMs });
+  return loaded.error === undefined ? loaded : { ...loaded, data: undefined };
+}
+
+export function isDown(health: Health | undefined, id: number): boolean {
+  return health?.problems.some(({ kind, broker }) => kind === 'broker-down' && broker === id) ?? false;
+}
+
+/** Without a controller, leaders and in-sync replicas are stale, and requests for the controller only time out. */
+export function lacksController(health: Health | undefined): boolean {
+  return health?.problems.some(({ kind }) => kind === 'no-controller') ?? false;
+}
+
+/** The problems of one level, each with its fix. */
+export function Problems({ level }: { level: 'warn' | 'fail' }): JSX.Element | null {
+  const problems = useHealth()?.problems.filter((problem) => problem.level === level) ?? [];
+  if (problems.length === 0) return null;
+  return (
+    <section
+      class={`notice ${level === 'fail' ? 'bad' : 'warning'}`}
+      aria-label={level === 'fail' ? 'Failures' : 'Warnings'}
+      aria-live="polite"
+    >
+      <ul>
+        {problems.map((problem) => (
+          <li key={problem.text} data-kind={problem.kind}>
+            <strong>
+              <WithCode text={problem.text} />
+            </strong>{' '}
+            <WithCode text={problem.advice ?? ''} /> <DetailsLink problem={problem} />
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+function DetailsLink({ problem: { kind, group } }: { problem: Problem }): JSX.Element | null {
+  if (group !== null) return <Link to={pathOf('groups', group)}>Show the group</Link>;
+  const isOfPartitions = kind === 'offline-partitions' || kind === 'below-min-isr' || kind === 'under-replicated';
+  return isOfPartitions ? <Link to="/topics?problems=true&internal=true">Show the topics</Link> : null;
+}

@@ -1,0 +1,159 @@
+/** The rules for the problems of a whole cluster. A broker takes the facts from its metadata, and a client from Kafka's APIs. */
+
+import { formatBrokerIds, pluralize } from '#notation';
+import { commandLine } from '#platform/command-line.ts';
+import type { Layout } from '../goals/layout.ts';
+import { countPoorlySpread, explainImbalance } from '../goals/loads.ts';
+import type { Problem } from './problem.ts';
+
+const maxListedPartitions = 3;
+
+/** Partitions that have the same problem: their number, and the names of the first few. */
+export class AffectedPartitions {
+  count = 0;
+  readonly first: string[] = [];
+
+  add(topic: string, partition: number): void {
+    if (++this.count <= maxListedPartitions) this.first.push(`${topic}-${partition}`);
+  }
+
+  /** Such as `4 partitions have no leader (a-0, a-1, a-2, ...)`. */
+  describe(what: string): string {
+    const names = [...this.first, ...(this.count > this.first.length ? ['...'] : [])].join(', ');
+    return `${pluralize(this.count, 'partition')} ${this.count === 1 ? 'has' : 'have'} ${what} (${names})`;
+  }
+}
+
+/** Sorts partitions by what they lack. */
+export class PartitionHealth {
+  readonly withoutLeader = new AffectedPartitions();
+  readonly belowMinIsr = new AffectedPartitions();
+  readonly underReplicated = new AffectedPartitions();
+
+  /** @param readMinIsr called only for an under-replicated partition, because it is slow */
+  add(
+    topic: string,
+    { partition, leader, isr }: { partition: number; leader: number; isr: readonly number[] },
+    replicationFactor: number,
+    readMinIsr: () => number,
+  ): void {
+    if (leader < 0) this.withoutLeader.add(topic, partition);
+    // As in Apache Kafka, a replica that a move is still adding does not count.
+    if (isr.length >= replicationFactor) return;
+    this.underReplicated.add(topic, partition);
+    if (leader >= 0 && isr.length < readMinIsr()) this.belowMinIsr.add(topic, partition);
+  }
+}
+
+export interface BrokerFacts {
+  readonly id: number;
+  /** Nobody fences a broker while there is no controller, so one that does not respond is `silent`. */
+  readonly state: 'running' | 'fenced' | 'silent';
+  readonly isCordoned: boolean;
+  readonly hasSlowDisk: boolean;
+}
+
+export interface ClusterFacts {
+  readonly brokers: readonly BrokerFacts[];
+  /** Why the cluster has no controller; undefined if it has one. */
+  readonly noController: string | undefined;
+  /** Undefined if the cluster does not report them. */
+  readonly voters: { readonly count: number; readonly down: readonly number[] } | undefined;
+  readonly partitions: PartitionHealth;
+  /** See {@link judgeLayout}. */
+  readonly layout: readonly Problem[];
+  /** True in Apache Kafka, where `cluster retire` and `cluster balance` do not work. */
+  readonly lacksGoals?: boolean;
+}
+
+const withoutController =
+  'Until then, no leader is elected, and topics, users and settings cannot change. ' +
+  'Partitions with an in-sync replica on a missing broker accept no writes with acks=all. The state of the partitions is unknown.';
+
+/** Finds the problems of a cluster. Without a controller, the metadata is stale, so only the missing brokers are known. */
+export function judgeCluster({ brokers, noController, voters, partitions, layout, lacksGoals = false }: ClusterFacts): Problem[] {
+  const down = brokers.filter(({ state }) => state !== 'running').map((broker) => judgeMissingBroker(broker, lacksGoals));
+  if (noController !== undefined)
+    return [{ kind: 'no-controller', text: noController, advice: `Start a majority of the voters. ${withoutController}` }, ...down];
+  const ofLayout = lacksGoals ? layout.map((each) => ({ ...each, advice: 'Move replicas with kafka-reassign-partitions.sh.' })) : layout;
+  const ofQuorum = voters === undefined ? [] : judgeQuorum(voters, brokers.length, lacksGoals);
+  return [...down, ...brokers.flatMap(judgeDisk), ...judgePartitions(partitions), ...ofQuorum, ...ofLayout];
+}
+
+function judgeMissingBroker({ id, state }: BrokerFacts, lacksGoals: boolean): Problem {
+  const text = state === 'silent' ? `broker ${id} does not respond` : `broker ${id} is fenced: it has stopped, or is still starting`;
+  const removal = lacksGoals
+    ? 'use kafka-reassign-partitions.sh, and then `kafka-cluster.sh unregister`'
+    : `run \`${commandLine`cluster retire ${id} --bootstrap-server=HOST:PORT`}\``;
+  // Only a controller can retire a broker, and it would have fenced this one.
+  const advice = state === 'silent' ? 'Start it, or check its network.' : `Start it. If it will not return, ${removal}.`;
+  return { kind: 'broker-down', broker: id, text, advice };
+}
+
+/** The fix for each problem of a disk. */
+export const adviceOnDisk = {
+  'disk-unwritable': "If it is full, delete topics or records, or shorten their retention. Otherwise, see the broker's log.",
+  'disk-slow': 'Check the disk and its I/O limits.',
+  'disk-almost-full': 'Free some space, because a broker with a full disk rejects new records.',
+} as const;
+
+function judgeDisk({ id, isCordoned, hasSlowDisk }: BrokerFacts): Problem[] {
+  const problem = (kind: keyof typeof adviceOnDisk, text: string) => [{ kind, broker: id, text, advice: adviceOnDisk[kind] }];
+  if (isCordoned) return problem('disk-unwritable', `broker ${id} rejects new records because its disk is full or hangs`);
+  return hasSlowDisk ? problem('disk-slow', `broker ${id} has a slow disk, so other brokers take over where they can`) : [];
+}
+
+function judgePartitions({ withoutLeader, belowMinIsr, underReplicated }: PartitionHealth): Problem[] {
+  const problems: Problem[] = [];
+  if (withoutLeader.count > 0) {
+    const text = `${withoutLeader.describe('no leader')}: "topic recover" shows the ways back`;
+    problems.push({
+      kind: 'offline-partitions',
+      text,
+      advice: 'Clients can neither read nor write until a broker with a replica is back.',
+    });
+  }
+  if (belowMinIsr.count > 0) {
+    const text = belowMinIsr.describe('fewer replicas in sync than min.insync.replicas');
+    problems.push({ kind: 'below-min-isr', text, advice: 'Writes with acks=all fail. Start the brokers that have the missing replicas.' });
+  }
+  if (underReplicated.count > 0) {
+    const advice = 'Fewer copies protect the records until all brokers run and have caught up.';
+    problems.push({ kind: 'under-replicated', text: underReplicated.describe('out-of-sync replicas'), advice });
+  }
+  return problems;
+}
+
+/** Finds the problems that a balance repairs. It visits all partitions. */
+export function judgeLayout(layout: Layout): Problem[] {
+  const problems: Problem[] = [];
+  const advice = 'Run `kafka-lite-cluster cluster balance --bootstrap-server=HOST:PORT`.';
+  const poorlySpread = countPoorlySpread(layout);
+  if (poorlySpread > 0) {
+    const text = `the replicas of ${pluralize(poorlySpread, 'partition')} share a rack, although more racks exist`;
+    problems.push({ kind: 'shared-rack', text, advice });
+  }
+  const imbalance = explainImbalance(layout);
+  if (imbalance !== undefined) problems.push({ kind: 'unbalanced', text: `the cluster is unbalanced: ${imbalance}`, advice });
+  return problems;
+}
+
+/** How many more voters can fail without the loss of the majority. Negative if the majority is lost. */
+export function countSpareVoters(voters: number, down: number): number {
+  return voters - down - (Math.floor(voters / 2) + 1);
+}
+
+/** Says how a quorum gets a spare voter again. @param down the voters that are down */
+export function adviseOnVoters(down: readonly number[], lacksGoals: boolean): string {
+  if (down.length > 0)
+    return `Start ${formatBrokerIds(down)}.${lacksGoals ? '' : ' If a broker will not return, add another one before you retire it.'}`;
+  if (lacksGoals) return 'Run three or five controllers. To add one, use `kafka-metadata-quorum.sh add-controller`.';
+  return 'Run at least three brokers. If you have them, run `kafka-lite-cluster config set broker default controller.quorum.target.voters=3 --bootstrap-server=HOST:PORT`.';
+}
+
+/** Warns if the failure of one voter would stop all metadata changes. That is normal in a cluster of one broker, which gets no warning. */
+function judgeQuorum({ count, down }: NonNullable<ClusterFacts['voters']>, brokers: number, lacksGoals: boolean): Problem[] {
+  if (count === 0 || (count === 1 && brokers <= 1) || countSpareVoters(count, down.length) > 0) return [];
+  const cause = down.length === 0 ? `it has ${pluralize(count, 'voter')}` : `${count - down.length} of its ${count} voters are up`;
+  return [{ kind: 'no-spare-voter', text: `the metadata quorum has no spare voter: ${cause}`, advice: adviseOnVoters(down, lacksGoals) }];
+}

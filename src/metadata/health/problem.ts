@@ -1,0 +1,87 @@
+/** What can be wrong with a cluster, a broker or a group, and how badly. /readyz, `doctor`, the console and the metrics show only this. */
+
+/** `fail`: something has stopped working. `warn`: it works, but needs attention. */
+export const healthLevels = ['ok', 'warn', 'fail'] as const;
+export type HealthLevel = (typeof healthLevels)[number];
+
+interface KindOfProblem {
+  readonly level: Exclude<HealthLevel, 'ok'>;
+  /** The field of /readyz that repeats the problem. Scripts wait until `trouble` is null, so it has nothing that waiting cannot end. */
+  readonly field?: 'trouble' | 'warnings';
+  /** The affected part, without the broker or group. */
+  readonly subject: string;
+  /** Replaces a text that can name topics, groups or paths, for users who may not describe the cluster. */
+  readonly summary?: string;
+}
+
+/** The worst come first. Each kind has an alert in deploy/prometheus/alerts.yml. */
+const kinds = {
+  'no-controller': { level: 'fail', field: 'trouble', subject: 'Controller' },
+  'offline-partitions': { level: 'fail', field: 'trouble', subject: 'Partitions', summary: 'partitions have no leader' },
+  'below-min-isr': { level: 'fail', field: 'trouble', subject: 'Partitions', summary: 'partitions reject writes with acks=all' },
+  'broker-down': { level: 'fail', field: 'trouble', subject: 'Broker' },
+  'disk-unwritable': { level: 'fail', field: 'trouble', subject: 'Disk of broker', summary: 'a disk rejects new records' },
+  'missing-records': { level: 'fail', field: 'trouble', subject: 'Damage on broker', summary: 'a leader lacks committed records' },
+  'damaged-records': { level: 'fail', field: 'trouble', subject: 'Damage on broker', summary: 'records are damaged' },
+  'offline-replicas': { level: 'fail', field: 'trouble', subject: 'Damage on broker' },
+  'backup-stale': { level: 'fail', field: 'trouble', subject: 'Backup', summary: 'the backup has stopped' },
+  'bucket-unusable': { level: 'fail', field: 'trouble', subject: 'Bucket of broker', summary: 'a broker cannot use its bucket' },
+  'under-replicated': { level: 'warn', field: 'trouble', subject: 'Partitions', summary: 'partitions have out-of-sync replicas' },
+  'disk-slow': { level: 'warn', field: 'trouble', subject: 'Disk of broker', summary: 'a disk is slow' },
+  'disk-almost-full': { level: 'warn', field: 'trouble', subject: 'Disk of broker', summary: 'a disk is almost full' },
+  'clock-jump': { level: 'warn', field: 'trouble', subject: 'Clock of broker' },
+  'not-voting': { level: 'warn', field: 'trouble', subject: 'Voter' },
+  'no-spare-voter': { level: 'warn', field: 'warnings', subject: 'Quorum' },
+  'shared-rack': { level: 'warn', field: 'warnings', subject: 'Racks' },
+  unbalanced: { level: 'warn', field: 'warnings', subject: 'Balance' },
+  'backup-damaged': { level: 'warn', field: 'warnings', subject: 'Backup' },
+  'certificate-expires': { level: 'warn', field: 'warnings', subject: 'Certificate of broker' },
+  'group-behind': { level: 'warn', subject: 'Group', summary: 'a group is behind' },
+  unknown: { level: 'warn', subject: 'Not checked' },
+} as const satisfies Record<string, KindOfProblem>;
+
+export type ProblemKind = keyof typeof kinds;
+export const problemKinds = Object.keys(kinds) as ProblemKind[];
+
+export interface Problem {
+  readonly kind: ProblemKind;
+  /** Starts in lower case, and does not end with a period. */
+  readonly text: string;
+  /** The consequences and the fix, in complete sentences. Undefined if the text has them. */
+  readonly advice?: string | undefined;
+  readonly broker?: number | undefined;
+  readonly group?: string | undefined;
+}
+
+/** A later version can report kinds that this one does not have. */
+export function describeKind(kind: ProblemKind): KindOfProblem {
+  return Object.hasOwn(kinds, kind) ? kinds[kind] : kinds.unknown;
+}
+
+/** The level of the worst problem. */
+export function levelOf(problems: readonly Problem[]): HealthLevel {
+  return healthLevels.findLast((level) => problems.some(({ kind }) => describeKind(kind).level === level)) ?? 'ok';
+}
+
+/** Joins the problems of several sources, the worst first. If several sources report the same problem, the first one describes it. */
+export function mergeProblems(sources: readonly (readonly Problem[])[]): Problem[] {
+  const merged: Problem[] = [];
+  const keyOf = ({ kind, broker, group }: Problem) => `${kind} ${broker} ${group}`;
+  for (const problems of sources) {
+    const known = new Set(merged.map(keyOf));
+    merged.push(...problems.filter((problem) => !known.has(keyOf(problem))));
+  }
+  return merged.sort((a, b) => problemKinds.indexOf(a.kind) - problemKinds.indexOf(b.kind));
+}
+
+/** The problems as a user sees them who may not describe the cluster. */
+export function withoutNames(problems: readonly Problem[]): Problem[] {
+  const summaryOf = ({ kind }: Problem) => describeKind(kind).summary;
+  const hidden = problems.map((each) => (summaryOf(each) ? { kind: each.kind, text: summaryOf(each)!, broker: each.broker } : each));
+  return mergeProblems(hidden.map((problem) => [problem]));
+}
+
+/** Describes in one line what is wrong now; undefined if nothing is. */
+export function describeTrouble(problems: readonly Problem[]): string | undefined {
+  return problems.flatMap(({ kind, text }) => (describeKind(kind).field === 'trouble' ? text : [])).join('; ') || undefined;
+}

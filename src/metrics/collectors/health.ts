@@ -1,0 +1,26 @@
+import { describeKind, healthLevels, levelOf, mergeProblems, problemKinds } from '#metadata';
+import { defineGauge } from '../definition.ts';
+import type { Collector } from '../metric-samples.ts';
+
+const level = defineGauge('kafkalite_health', 'broker', [], 'The worst problem of the cluster: 0 ok, 1 warn, 2 fail. Use max, not sum.');
+const problem = defineGauge(
+  'kafkalite_problem',
+  'broker',
+  ['kind', 'level', 'broker', 'consumergroup'],
+  `1 for each problem that /readyz, \`doctor\` and the console show. Use max, not sum. The kinds are ${problemKinds.join(', ')}.`,
+);
+
+/** The verdict on health. Every broker reports all of it, because the one that has a problem may be unable to. */
+export function healthCollector(): Collector {
+  return {
+    title: 'Health',
+    metrics: [level, problem],
+    async collect({ telemetry, samples }) {
+      const { problems } = await telemetry.health.read();
+      samples.set(level, healthLevels.indexOf(levelOf(problems)));
+      // A broker can have a problem twice, such as two certificates that expire.
+      for (const { kind, broker = '', group = '' } of mergeProblems(problems.map((each) => [each])))
+        samples.set(problem, 1, kind, describeKind(kind).level, broker, group);
+    },
+  };
+}
