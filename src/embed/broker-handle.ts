@@ -1,28 +1,29 @@
 import { checkMethods } from './arguments/check-methods.ts';
 import { brokerMethods } from './arguments/methods.ts';
+import type { DirectCluster } from './direct-cluster.ts';
 import type { BrokerState, EmbeddedBroker } from './embedded-broker.ts';
+import { untilUnfenced } from './reset.ts';
 
 /** Stops, restarts, pauses, isolates or slows down one broker of the cluster. {@link KafkaCluster.reset} restores the broker. */
 export class BrokerHandle {
   static {
-    checkMethods(BrokerHandle.prototype, brokerMethods);
+    checkMethods(BrokerHandle.prototype, brokerMethods, (handle) => handle.#cluster);
   }
 
   readonly id: number;
   readonly #broker: EmbeddedBroker;
   readonly #onNetworkChange: () => void;
-  readonly #untilUnfenced: () => Promise<void>;
+  readonly #cluster: DirectCluster;
 
   /**
-   * @param hooks.onNetworkChange called when connections between brokers are cut or restored; hooks.untilUnfenced resolves when all
-   * reachable brokers are unfenced
+   * @param onNetworkChange called when connections between brokers are cut or restored
    * @internal
    */
-  constructor(broker: EmbeddedBroker, hooks: { onNetworkChange(): void; untilUnfenced(): Promise<void> }) {
+  constructor(broker: EmbeddedBroker, cluster: DirectCluster, onNetworkChange: () => void) {
     this.id = broker.id;
     this.#broker = broker;
-    this.#onNetworkChange = hooks.onNetworkChange;
-    this.#untilUnfenced = hooks.untilUnfenced;
+    this.#onNetworkChange = onNetworkChange;
+    this.#cluster = cluster;
   }
 
   /** host:port */
@@ -51,7 +52,7 @@ export class BrokerHandle {
   /** Starts the broker again with the same port and data. Resolves when the broker is unfenced in the metadata of all brokers. */
   async start(): Promise<void> {
     await this.#broker.start();
-    await this.#untilUnfenced();
+    await untilUnfenced(this.#cluster, this.#cluster.reachableBrokers, this.#cluster.retryTimeoutMs);
   }
 
   /**

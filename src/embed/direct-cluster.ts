@@ -9,6 +9,8 @@ import type { EmbeddedBroker } from './embedded-broker.ts';
  * requests, and {@link KafkaCluster.requests} does not return them. Stopped and isolated brokers are treated as unreachable.
  */
 export class DirectCluster extends CachingCluster {
+  /** Becomes 'closed' when {@link KafkaCluster.close} is called, and stays so. */
+  state: 'open' | 'closed' = 'open';
   readonly #brokers: readonly EmbeddedBroker[];
 
   constructor(brokers: readonly EmbeddedBroker[], clock: Clock, retryTimeoutMs: number) {
@@ -16,7 +18,14 @@ export class DirectCluster extends CachingCluster {
     this.#brokers = brokers;
   }
 
+  /** @param method the public method that is being called. Omit it in a call that is already in progress */
+  checkOpen(method?: string): void {
+    if (this.state === 'open') return;
+    throw new Error(method ? `${method}(): the cluster is closed. Start a new one.` : 'The cluster was closed during the wait.');
+  }
+
   protected async transmit<A extends Api>(to: Recipient, api: A, request: RequestInput<A>): Promise<ResponseOf<A>> {
+    this.checkOpen();
     if (to === 'anyone' || to === 'controller') {
       const broker = this.anyReachableBroker();
       const options = { timeoutMs: this.retryTimeoutMs };
@@ -30,6 +39,7 @@ export class DirectCluster extends CachingCluster {
 
   /** All running brokers that are reachable. */
   get reachableBrokers(): EmbeddedBroker[] {
+    this.checkOpen();
     return this.#brokers.filter((broker) => broker.cluster !== undefined && broker.isReachable);
   }
 

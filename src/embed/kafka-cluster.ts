@@ -16,7 +16,7 @@ import { extendDescription, readOptions } from './read-set-up.ts';
 import type { ProduceRecord, ReadRecord } from './record.ts';
 import type { RecordedRequest, RequestFilter } from './recorded-requests.ts';
 import { reportState } from './report.ts';
-import { type ResetParts, resetState, restoreBrokers, untilUnfenced } from './reset.ts';
+import { type ResetParts, resetState, restoreBrokers } from './reset.ts';
 import { schemaAccessOf } from './schemas.ts';
 import { type ClientMechanism, type ClientSettings, createClientSettings } from './security/client-settings.ts';
 import type { ClusterSecurity } from './security/cluster-security.ts';
@@ -43,15 +43,13 @@ export interface ClusterParts extends ResetParts {
   readonly temporaryDirectory: TemporaryDirectory | undefined;
 }
 
-const retryTimeoutMs = 10_000;
-
 /**
  * A Kafka cluster in this process. Create it with {@link startCluster}. Close it with {@link close}, or with `await using` at the end of
  * the scope.
  */
 export class KafkaCluster implements AsyncDisposable {
   static {
-    checkMethods(KafkaCluster.prototype, clusterMethods);
+    checkMethods(KafkaCluster.prototype, clusterMethods, (cluster) => cluster.#parts.direct);
   }
 
   /** Waits for conditions, so that tests do not need to sleep. */
@@ -69,18 +67,10 @@ export class KafkaCluster implements AsyncDisposable {
     this.#schemas = parts.description.schemas;
     this.waitFor = new WaitFor(parts.direct, parts.clients);
     this.#producer = new RecordProducer(parts.direct, schemaAccessOf(parts.direct));
-    const hooks = {
-      onNetworkChange: () => {
-        for (const broker of parts.brokers) broker.updateLinks();
-      },
-      untilUnfenced: () =>
-        untilUnfenced(
-          parts.direct,
-          parts.brokers.filter(({ isReachable }) => isReachable),
-          retryTimeoutMs,
-        ),
+    const onNetworkChange = () => {
+      for (const broker of parts.brokers) broker.updateLinks();
     };
-    this.#handles = parts.brokers.map((broker) => new BrokerHandle(broker, hooks));
+    this.#handles = parts.brokers.map((broker) => new BrokerHandle(broker, parts.direct, onNetworkChange));
   }
 
   /** Bootstrap servers: the addresses of all brokers, separated by commas. */
@@ -291,7 +281,7 @@ export class KafkaCluster implements AsyncDisposable {
     return this;
   }
 
-  /** Stops all brokers. If their data is on disk, they shut down cleanly, otherwise they stop immediately. */
+  /** Stops all brokers, cleanly if their data is on disk. All other methods then fail, and so do waits in progress. */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
@@ -303,6 +293,7 @@ export class KafkaCluster implements AsyncDisposable {
 
   async #close(): Promise<void> {
     const { processKeepAlive: anchor, brokers, isPersistent, temporaryDirectory } = this.#parts;
+    this.#parts.direct.state = 'closed';
     this.#parts.faults.clear();
     anchor.ref();
     try {

@@ -27,6 +27,7 @@ const timeoutMs = 10_000;
 
 /** Restarts stopped brokers, removes network faults, and takes retired brokers back. Resolves when all brokers are unfenced. */
 export async function restoreBrokers(cluster: DirectCluster, brokers: readonly EmbeddedBroker[]): Promise<void> {
+  cluster.checkOpen();
   for (const broker of brokers) broker.heal();
   await Promise.all(brokers.map((broker) => broker.start()));
   await untilUnfenced(cluster, brokers, timeoutMs);

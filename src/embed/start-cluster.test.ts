@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { Admin } from '@platformatic/kafka';
 import { Kafka, logLevel } from 'kafkajs';
 import { afterAll, describe, expect, test } from 'vitest';
+import { brokerMethods, clusterMethods, waitMethods } from './arguments/methods.ts';
 import { startCluster } from './index.ts';
 
 const temporaryDirectory = mkdtempSync(join(tmpdir(), 'embedded-'));
@@ -225,4 +226,43 @@ test('a broker that fails before it listens releases its port, so a second attem
 
   await using second = await startCluster({ port });
   expect(second.ports).toEqual([port]);
+});
+
+test('every method of a closed cluster fails at once, except close', async () => {
+  const cluster = await startCluster({ topics: ['orders'] });
+  const broker = cluster.broker(1);
+  const parts = [
+    [cluster, clusterMethods],
+    [cluster.waitFor, waitMethods],
+    [broker, brokerMethods],
+  ] as const;
+
+  const closing = cluster.close();
+
+  for (const [object, { waiting, immediate }] of parts) {
+    const call = (name: string) => Reflect.get(object, name).call(object);
+    for (const name of Object.keys(immediate)) expect(() => call(name)).toThrow(`${name}(): the cluster is closed`);
+    for (const name of Object.keys(waiting).filter((each) => each !== 'close'))
+      await expect(call(name)).rejects.toThrow(`${name}(): the cluster is closed`);
+  }
+  await Promise.all([closing, cluster.close()]);
+  await cluster.close();
+  expect(broker.state).toBe('killed');
+});
+
+test('closing a cluster ends the calls in progress, and a reset among them starts no broker', async () => {
+  const cluster = await startCluster({ topics: ['orders'] });
+  const broker = cluster.broker(1);
+  await broker.kill();
+  const calls = Promise.allSettled([
+    cluster.produce('orders', 'paid'),
+    cluster.waitFor.group('billing', 'stable'),
+    cluster.waitFor.leader('orders'),
+    cluster.reset(),
+  ]);
+
+  await cluster.close();
+
+  expect(await calls).toMatchObject(Array(4).fill({ reason: { message: 'The cluster was closed during the wait.' } }));
+  expect(broker.state).toBe('killed');
 });

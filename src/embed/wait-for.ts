@@ -16,7 +16,7 @@ const maxDoubtMs = 2_000;
 /** Waits for conditions in tests. If a wait times out, the error describes the last state. */
 export class WaitFor {
   static {
-    checkMethods(WaitFor.prototype, waitMethods);
+    checkMethods(WaitFor.prototype, waitMethods, (waitFor) => waitFor.#cluster);
   }
 
   readonly #cluster: DirectCluster;

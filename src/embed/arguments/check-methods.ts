@@ -15,14 +15,17 @@ interface Methods<Class> {
   readonly immediate: Record<Exclude<MethodsOf<Class, unknown>, MethodsOf<Class, Promise<unknown>>>, Parameters>;
 }
 
-type Method = (this: unknown, ...args: unknown[]) => unknown;
-
-/** Makes the methods of a class check their arguments first. Call it once, from the static block of the class. */
-export function checkMethods<Class extends object>(prototype: Class, { waiting, immediate }: Methods<NoInfer<Class>>): void {
-  const methods = prototype as Record<string, Method>;
+/** Makes the methods of a class check their arguments, and that their cluster is open. Call it once, from the class's static block. */
+export function checkMethods<Class extends object>(
+  prototype: Class,
+  { waiting, immediate }: Methods<NoInfer<Class>>,
+  clusterOf: (instance: Class) => { checkOpen(method: string): void },
+): void {
+  const methods = prototype as Record<string, (this: Class, ...args: unknown[]) => unknown>;
   for (const [name, parameters] of Object.entries<Parameters>(immediate)) {
     const method = methods[name]!;
     methods[name] = function (...args) {
+      clusterOf(this).checkOpen(name);
       checkArguments(name, parameters, args);
       return method.apply(this, args);
     };
@@ -30,6 +33,7 @@ export function checkMethods<Class extends object>(prototype: Class, { waiting, 
   for (const [name, parameters] of Object.entries<Parameters>(waiting)) {
     const method = methods[name]!;
     methods[name] = async function (...args) {
+      if (name !== 'close') clusterOf(this).checkOpen(name);
       checkArguments(name, parameters, args);
       rejectFatalFakeTimers();
       return await method.apply(this, args);
