@@ -1,18 +1,22 @@
 import type { InterceptedRequest, Outcome } from '#broker';
 import { nameOf } from '#client';
 import { BoundedMap, type Clock, getOrInsert } from '#platform';
+import type { ResponseOf } from '#protocol';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
+import type { ListOffsetsRequest, listOffsets } from '#protocol/apis/list-offsets.ts';
 import type { ClientConnection } from '#transport';
 
 /** How long a client may take to connect again after a fault. It is the longest default backoff of librdkafka. */
 const reconnectMs = 10_000;
+/** How long a sign counts that a consumer is still starting. It is several times the longest empty fetch of a test cluster. */
+export const maxDoubtMs = 2_000;
 /** Bounds what is remembered of a cluster that is never reset. */
 const maxEntries = 10_000;
 
 const recordApis = new Set(['Produce', 'Fetch', 'ShareFetch']);
 const memberApis = /^(JoinGroup|SyncGroup|OffsetCommit|\w*Heartbeat)$/;
 
-/** Orders the events of all brokers. Two of them can have the same time. */
+/** Monotonic time in milliseconds, but different for each event, so that it orders the events of all brokers. */
 type Moment = number;
 
 /** 'lost': a fault has closed the connection, so its client may still be running. 'gone': the client has closed it, or has not come back. */
@@ -41,6 +45,8 @@ interface Member {
   /** When it got its first and its current assignment. Infinite while it waits for one. */
   firstAssignedAt: Moment;
   assignedAt: Moment;
+  /** An early fetch of its current assignment. */
+  fetchingSince?: Moment;
 }
 
 /** The fields that the requests and responses of all group protocols share, or lack. */
@@ -70,6 +76,8 @@ export class ClientActivity {
   readonly #topicsCreatedAt = new BoundedMap<string, Moment>(maxEntries);
   /** When each group last got a new member. */
   readonly #newMemberAt = new BoundedMap<string, Moment>(maxEntries);
+  /** When the last ListOffsets succeeded, by client id and partition. 'pending' while the client waits for it, or has to retry. */
+  readonly #lookups = new BoundedMap<string, Moment | 'pending'>(maxEntries);
   #now: Moment = 0;
 
   /** @param topicOf returns the name of the topic with this id */
@@ -82,10 +90,11 @@ export class ClientActivity {
   observe(broker: number, received: InterceptedRequest, topics: readonly string[], outcome: Outcome): void {
     const api = received.api.name;
     const client = this.#clients.get(received.connection) ?? this.#add(broker, received);
-    this.#now++;
+    this.#tick();
     if (recordApis.has(api)) for (const topic of topics) client.topics.add(topic);
     if (api === 'CreateTopics') for (const topic of topics) getOrInsert(this.#topicsCreatedAt, topic, () => this.#now);
     if (api === 'Fetch') this.#noteFetch(client, received.request as unknown as FetchRequest);
+    if (api === 'ListOffsets') this.#noteLookup(client, received.request as unknown as ListOffsetsRequest);
     const request = memberApis.test(api) ? (received.request as GroupMessage) : undefined;
     if (request !== undefined) this.#noteMember(client, api, request);
     const noteResponse = (response: Awaited<Outcome>) => {
@@ -93,7 +102,9 @@ export class ClientActivity {
         client.lostAt ??= this.#clock.monotonic();
         this.noteError(`client ${client.clientId} lost its connection during ${api}`);
       }
-      if (request !== undefined && typeof response === 'object') this.#noteMember(client, api, request, response as GroupMessage);
+      if (typeof response !== 'object') return;
+      if (api === 'ListOffsets') this.#noteLookup(client, response as ResponseOf<typeof listOffsets>);
+      if (request !== undefined) this.#noteMember(client, api, request, response as GroupMessage);
     };
     if (outcome instanceof Promise) outcome.then(noteResponse, () => {});
     else noteResponse(outcome);
@@ -141,6 +152,21 @@ export class ClientActivity {
     return this.#connected().filter(hasFetched).length;
   }
 
+  /**
+   * Whether a member has paused a partition that it does not fetch: it knows where to start there, and keeps fetching others. One such
+   * fetch proves nothing, because an application may ask for the offsets itself, before its client does.
+   * @param assigned all partitions of the member
+   */
+  hasPaused(memberId: string, partition: string, assigned: readonly string[], isCommitted: boolean): boolean {
+    const member = this.#members.get(memberId)!;
+    const own = this.#connected().filter(({ clientId }) => clientId === member.client.clientId);
+    const lastFetch = Math.max(0, ...own.flatMap(({ fetchedAt }) => assigned.map((name) => fetchedAt.get(name) ?? 0)));
+    if ((member.fetchingSince ?? 0) <= member.assignedAt) member.fetchingSince = lastFetch;
+    // A member keeps its positions in a cooperative rebalance, so a lookup for an earlier assignment counts.
+    const lookup = this.#lookups.get(`${member.client.clientId} ${partition}`) ?? 0;
+    return lookup !== 'pending' && (isCommitted || lookup > member.firstAssignedAt) && lastFetch - member.fetchingSince! >= maxDoubtMs;
+  }
+
   /** The topics that clients have written or read, and those that a client has created before one of these members began to consume. */
   topicsInUse(memberIds: readonly string[]): Set<string> {
     const startedAt = Math.max(0, ...memberIds.map((id) => this.#members.get(id)?.firstAssignedAt ?? 0));
@@ -157,6 +183,10 @@ export class ClientActivity {
       this.#topicsCreatedAt.delete(topic);
       for (const { topics } of this.#clients.values()) topics.delete(topic);
     }
+  }
+
+  #tick(): Moment {
+    return (this.#now = Math.max(this.#now + 0.001, this.#clock.monotonic()));
   }
 
   #connected(): Client[] {
@@ -178,7 +208,7 @@ export class ClientActivity {
       connection,
       broker,
       clientId: clientId ?? '',
-      connectedAt: ++this.#now,
+      connectedAt: this.#tick(),
       topics: new Set(),
       session: new Set(),
       fetchedAt: new Map(),
@@ -209,6 +239,15 @@ export class ClientActivity {
     for (const partition of session) fetchedAt.set(partition, this.#now);
   }
 
+  /** Called for a ListOffsets request, and again with its response. */
+  #noteLookup({ clientId }: Client, { topics }: ListOffsetsRequest | ResponseOf<typeof listOffsets>): void {
+    for (const { name: topic, partitions } of topics)
+      for (const each of partitions) {
+        const state = 'errorCode' in each && each.errorCode === 'NONE' ? this.#tick() : 'pending';
+        this.#lookups.set(`${clientId} ${nameOf({ topic, partition: each.partitionIndex })}`, state);
+      }
+  }
+
   /** Called for a request of a member, and again with its response. */
   #noteMember(client: Client, api: string, request: GroupMessage, response?: GroupMessage): void {
     const groupId = request.groupId!;
@@ -229,7 +268,7 @@ export class ClientActivity {
     }
     if (api === 'JoinGroup' && response === undefined) member.assignedAt = never;
     if (!response?.assignment && !response?.activeTasks) return;
-    member.assignedAt = ++this.#now;
+    member.assignedAt = this.#tick();
     member.firstAssignedAt = Math.min(member.firstAssignedAt, this.#now);
   }
 }

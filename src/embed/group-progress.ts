@@ -1,5 +1,5 @@
 /** The conditions behind `waitFor.group` and `waitFor.lag`. */
-import { type DescribedGroup, describeGroupWithLag, lagOf, nameOf, type TopicPartition } from '#client';
+import { committedOffsets, type DescribedGroup, describeGroupWithLag, lagOf, nameOf, type TopicPartition } from '#client';
 import type { ClientActivity } from './client-activity.ts';
 import type { DirectCluster } from './direct-cluster.ts';
 import { describeAllGroups } from './groups.ts';
@@ -12,7 +12,7 @@ interface Obstacle {
 
 /**
  * Checks that a new record would reach a stable group. Most clients start at the latest offset, and look it up only after the rebalance.
- * Their first fetch shows that they have done so.
+ * Their first fetch shows that they have done so. They also look up the offsets of paused partitions, but never fetch those.
  */
 export async function findObstacle(cluster: DirectCluster, clients: ClientActivity, group: DescribedGroup): Promise<Obstacle | undefined> {
   // Other protocols, such as that of Kafka Connect, assign no partitions.
@@ -31,7 +31,12 @@ async function findUnstartedShare(cluster: DirectCluster, { groupId }: Described
 }
 
 async function findUnfetched(cluster: DirectCluster, clients: ClientActivity, group: DescribedGroup): Promise<Obstacle | undefined> {
-  const owned = ownersIn(group).map((each) => ({ ...each, fetchers: clients.countFetchers(each.memberId, each.name) }));
+  const committed = new Set((await committedOffsets(cluster, group.groupId)).map(nameOf));
+  const owned = ownersIn(group)
+    .map((each) => ({ ...each, fetchers: clients.countFetchers(each.memberId, each.name) }))
+    .filter(
+      ({ fetchers, memberId, name, assigned }) => fetchers !== 0 || !clients.hasPaused(memberId, name, assigned, committed.has(name)),
+    );
   const unfetched = owned.find(({ fetchers }) => fetchers === 0);
   if (unfetched !== undefined) return { reason: `client ${unfetched.clientId} has not fetched ${unfetched.name} yet`, isCertain: true };
   // A fetch names only a client id, which members of other groups often share. So all of them must have fetched, unless one has paused.
@@ -51,7 +56,7 @@ async function findUnfetched(cluster: DirectCluster, clients: ClientActivity, gr
 
 function ownersIn({ groupId, members }: DescribedGroup) {
   return members.flatMap(({ memberId, clientId, partitions }) =>
-    (partitions ?? []).map((partition) => ({ groupId, memberId, clientId, name: nameOf(partition) })),
+    (partitions ?? []).map(nameOf).map((name, _, assigned) => ({ groupId, memberId, clientId, name, assigned })),
   );
 }
 

@@ -171,6 +171,28 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
   });
 });
 
+test('the wait for a group ends although a member has paused partitions, and it gets their next records when it resumes', async () => {
+  await using cluster = await startCluster({ brokers: 3, topics: { orders: 3, committed: 1, changelog: 3 } });
+  const kafka = new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING });
+  const [admin, consumer] = [kafka.admin(), kafka.consumer({ groupId: 'billing' })];
+  await using _ = { [Symbol.asyncDispose]: async () => void (await Promise.all([admin.disconnect(), consumer.disconnect()])) };
+  await admin.setOffsets({ groupId: 'billing', topic: 'committed', partitions: [{ partition: 0, offset: '0' }] });
+  const paused = [{ topic: 'committed' }, { topic: 'changelog' }];
+  const seen: string[] = [];
+  cluster.inject({ api: 'ListOffsets', delayMs: 100 });
+  consumer.on(consumer.events.GROUP_JOIN, () => consumer.pause(paused));
+  await consumer.subscribe({ topics: ['orders', 'committed', 'changelog'] });
+  await consumer.run({ eachMessage: async ({ topic }) => void seen.push(topic) });
+
+  await cluster.waitFor.group('billing', 'stable', { timeout: 30_000 });
+  for (const topic of ['orders', 'committed', 'changelog']) await cluster.produce(topic, 'next');
+
+  await expect.poll(() => seen).toEqual(['orders']);
+  await cluster.waitFor.group('billing', 'stable', { timeout: 1 });
+  consumer.resume(paused);
+  await expect.poll(() => seen.toSorted()).toEqual(['changelog', 'committed', 'orders']);
+});
+
 /** A client that sends single requests, and leaves no group when it closes. */
 function connect({ ports }: KafkaCluster) {
   const client = new BrokerClient({

@@ -3,15 +3,12 @@ import { shortText } from '#platform';
 import { KafkaError } from '#protocol';
 import { checkMethods } from './arguments/check-methods.ts';
 import { waitMethods } from './arguments/methods.ts';
-import type { ClientActivity } from './client-activity.ts';
+import { type ClientActivity, maxDoubtMs } from './client-activity.ts';
 import type { DirectCluster } from './direct-cluster.ts';
 import { explainLag, findObstacle } from './group-progress.ts';
 import { type RecordsOptions, readRecords } from './read-records.ts';
 import type { ReadRecord } from './record.ts';
 import { type GroupWaitOptions, type LagWaitOptions, type LeaderWaitOptions, retryUntil, type WaitOptions } from './wait-until.ts';
-
-/** How long an obstacle counts that may be intended. It is several times the longest empty fetch of a test cluster. */
-const maxDoubtMs = 2_000;
 
 /** Waits for conditions in tests. If a wait times out, the error describes the last state. */
 export class WaitFor {
@@ -34,8 +31,8 @@ export class WaitFor {
   }
 
   /**
-   * Waits until a group is 'stable' or 'empty' (it has no members). A stable group fetches all its partitions, so the next record reaches
-   * it, even if it starts at the latest offset. A group that does not exist is neither stable nor empty.
+   * Waits until a group is 'stable' or 'empty' (it has no members). A stable group fetches all partitions that it has not paused, so the
+   * next record reaches it, even if it starts at the latest offset. A group that does not exist is neither stable nor empty.
    * @returns the members of the group
    */
   group(
