@@ -14,3 +14,19 @@ export function choicesOf(name: string, current: string | null): readonly string
   if (parseBoolean(current) !== undefined) return ['true', 'false'];
   return choices[name.replace(/^log\./, '')];
 }
+
+/** The settings that users look for most often, in this order. The last pattern matches all others. */
+const order = [
+  /^retention\.ms/,
+  /^retention\./,
+  /^cleanup\./,
+  /^min\.insync\./,
+  /^(max\.message|message\.max)\./,
+  /^compression\.type/,
+  /^/,
+];
+
+/** Position of a setting in a list. Settings with the same rank keep their order. */
+export function rankOf(name: string): number {
+  return order.findIndex((pattern) => pattern.test(name.replace(/^log\./, '')));
+}

@@ -9,6 +9,7 @@ import { SearchField } from '../search-field.tsx';
 import { notify } from '../toasts.tsx';
 import { WithCode } from '../with-code.tsx';
 import { SettingDialog } from './setting-dialog.tsx';
+import { rankOf } from './setting-values.ts';
 
 /** The settings of a topic, group or broker: changed ones first, with their defaults and documentation. */
 export function SettingsList(props: SettingsListProps): JSX.Element {
@@ -17,6 +18,7 @@ export function SettingsList(props: SettingsListProps): JSX.Element {
   const [edited, setEdited] = useState<Setting>();
   const text = search.toLowerCase();
   const found = settings.filter(({ name, documentation }) => `${name} ${documentation}`.toLowerCase().includes(text));
+  found.sort((a, b) => rankOf(a.name) - rankOf(b.name));
   const groups = Map.groupBy(found, ({ source }) =>
     source === owner ? 'Changed' : source === 'default' ? 'Defaults' : 'Set on the brokers',
   );
