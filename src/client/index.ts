@@ -66,6 +66,7 @@ export { GroupConsumer } from './consumer/group-consumer.ts';
 export { resolvePosition } from './consumer/resolve-position.ts';
 export { resolveRanges } from './consumer/resolve-ranges.ts';
 export { coordinatorOf, sendToCoordinator } from './coordinator.ts';
+export { createPartitionFinder } from './dead-letters/originals.ts';
 export { countOffsets, type LetterRange, type ResendResult, resendDeadLetters } from './dead-letters/resend.ts';
 export type { Diagnosis } from './diagnosis/diagnose-groups.ts';
 export { diagnoseGroup, diagnoseListedGroups } from './diagnosis/diagnosed-groups.ts';

@@ -1,6 +1,7 @@
 /** The headers that Kafka and its frameworks add to a dead letter. */
+import { integerInHeader } from './show-bytes.ts';
 
-type Header = readonly [name: string, value: Uint8Array | null];
+export type Header = readonly [name: string, value: Uint8Array | null];
 
 /** Where a dead letter came from, according to its headers. */
 export interface DeadLetterOrigin {
@@ -20,12 +21,10 @@ interface Format {
   readonly partition: string;
   readonly offset?: string;
   readonly group?: string;
-  /** True if the partition is a big-endian int32 instead of text. */
-  readonly isBinary?: true;
   readonly added: RegExp;
 }
 
-const spring = { isBinary: true, added: /^(kafka_(dlt|original|exception|retry_topic|backoff)[-_]|retry_topic-)/ } as const;
+const spring = { added: /^(kafka_(dlt|original|exception|retry_topic|backoff)[-_]|retry_topic-)/ };
 
 const formats: readonly Format[] = [
   // Share groups (KIP-1191)
@@ -42,7 +41,7 @@ const formats: readonly Format[] = [
   // Spring Kafka, its retry topics, and Spring Cloud Stream
   { topic: 'kafka_dlt-original-topic', partition: 'kafka_dlt-original-partition', ...spring },
   { topic: 'kafka_original-topic', partition: 'kafka_original-partition', ...spring },
-  { topic: 'x-original-topic', partition: 'x-original-partition', isBinary: true, added: /^x-(original|exception)-/ },
+  { topic: 'x-original-topic', partition: 'x-original-partition', added: /^x-(original|exception)-/ },
   // SmallRye and Quarkus
   { topic: 'dead-letter-topic', partition: 'dead-letter-partition', added: /^dead-letter-/ },
 ];
@@ -62,8 +61,7 @@ export function originOfDeadLetter(headers: readonly Header[]): DeadLetterOrigin
   const numberIn = (wanted: string | undefined): bigint | undefined => {
     const bytes = headers.findLast(([name]) => name === wanted)?.[1];
     if (!bytes) return undefined;
-    if (format.isBinary) return bytes.length === 4 ? BigInt(new DataView(bytes.buffer, bytes.byteOffset).getUint32(0)) : undefined;
-    const text = decoder.decode(bytes);
+    const text = String(integerInHeader(wanted!, bytes) ?? decoder.decode(bytes));
     return /^\d{1,18}$/.test(text) ? BigInt(text) : undefined;
   };
   const partition = numberIn(format.partition);

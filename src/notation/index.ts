@@ -24,6 +24,7 @@ export {
   readableJson,
   valuesAt,
 } from './json-text.ts';
+export { keptPartition } from './kept-partition.ts';
 export { ascending, chunksOf, formatBrokerIds, rotate, splitList } from './lists.ts';
 export { type PositionSpec, parsePosition, positionSyntax } from './position.ts';
 export { parseProperties, parsePropertyValue } from './properties.ts';
@@ -42,4 +43,15 @@ export {
   type ValueFormat,
 } from './record-json.ts';
 export { explainSetting, formatSetting, parseBoolean, parseSetting, settingExamples } from './settings.ts';
+export {
+  type ByteFormat,
+  byteFormats,
+  decodeUtf8,
+  escapeControls,
+  readableText,
+  type ShownBytes,
+  showBytes,
+  showHeader,
+  toHex,
+} from './show-bytes.ts';
 export { datetimeExamples, parseDatetime, parseTime } from './time.ts';

@@ -1,4 +1,5 @@
 import type { Writable } from 'node:stream';
+import { showBytes, showHeader } from '#notation';
 import { escapeTerminalSequences } from '#platform/control-characters.ts';
 import { isBrokenPipe } from '../standard-output.ts';
 
@@ -37,8 +38,9 @@ export class ByteSink {
     this.#bytes += shown.length;
   }
 
-  bytes(bytes: Buffer): void {
-    if (this.#isTerminal) this.text(bytes.toString());
+  /** Writes a key, a value, or the value of a header. A terminal shows it as the console does. */
+  bytes(bytes: Buffer, headerName?: string): void {
+    if (this.#isTerminal) this.text((headerName === undefined ? showBytes(bytes) : showHeader(headerName, bytes)).text);
     else this.verbatim(bytes);
   }
 

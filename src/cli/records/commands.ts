@@ -30,6 +30,7 @@ Positions for --offset and --until:
 const formatHelp = `
 Placeholders for --format (-f), as in kcat and rpk:
   %k %v       key, value; %k{hex} and %v{base64} print the bytes, even with a schema
+  %k{long}    a binary Long; also {integer}, {double}, {uuid}, {text}, or {auto} to guess
   %K %V       length of the key and of the value in bytes, -1 for null
   %t %p %o    topic, partition, offset
   %T          timestamp in milliseconds since 1970
@@ -94,7 +95,7 @@ function addProduceCommand(program: Command): void {
       'text (one value per line), ndjson (as printed by consume --output=ndjson), json, or raw (the whole input is one value)',
       'text',
     )
-    .option('-p, --partition <n>', 'write to this partition (default: by key, like all Kafka clients)')
+    .option('-p, --partition <n>', 'write to this partition (default: by key; a record from this topic keeps its partition)')
     .option('--keep-partitions', 'write each ndjson or json record to the partition in its "partition" field')
     .option('-k, --key <text>', 'key for records without one')
     .option('-K, --key-separator <text>', 'separator between key and value in a line')

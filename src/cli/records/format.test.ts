@@ -14,10 +14,10 @@ const record = {
   ],
 };
 
-async function formatRecord(format: string): Promise<Buffer> {
-  const stream = new PassThrough();
+async function formatRecord(format: string, changes = {}, isTTY = false): Promise<Buffer> {
+  const stream = Object.assign(new PassThrough(), { isTTY });
   const sink = new ByteSink(stream);
-  parseFormat(format, 'orders', 'NULL')(sink, 3, record);
+  parseFormat(format, 'orders', 'NULL')(sink, 3, { ...record, ...changes });
   await sink.flush();
   return stream.read();
 }
@@ -38,4 +38,13 @@ test('--format prints binary keys unchanged', async () => {
 
 test.each(['%x', '50%', '%k{rot13}', '%o{hex}'])('--format=%s is rejected, because a placeholder is invalid', (format) => {
   expect(() => parseFormat(format, 'orders', '')).toThrow(`-f=${format}`);
+});
+
+test('a terminal shows binary numbers, and a pipe only with a format', async () => {
+  const key = Buffer.from('0020000000000001', 'hex');
+  const binary = { key, headers: [{ key: 'retry_topic-attempts', value: Buffer.of(2) }] };
+
+  expect(String(await formatRecord('%k %h', binary, true))).toBe('9007199254740993 retry_topic-attempts=2');
+  expect(String(await formatRecord('%k{long} %k{auto}', binary))).toBe('9007199254740993 9007199254740993');
+  expect(await formatRecord('%k', binary)).toEqual(key);
 });

@@ -1,4 +1,4 @@
-import { type DecodedRecord, jsonOfPart } from '#notation';
+import { type ByteFormat, byteFormats, type DecodedRecord, jsonOfPart, showBytes } from '#notation';
 import type { LogRecord } from '#protocol';
 import { UsageError } from '../cli-error.ts';
 import type { ByteSink } from './byte-sink.ts';
@@ -20,7 +20,7 @@ const placeholders: Record<string, PlaceholderWriter> = {
   h: (sink, _, __, { headers }) => {
     for (const [index, { key, value }] of headers.entries()) {
       sink.text(`${index === 0 ? '' : ','}${key}=`);
-      if (value !== null) sink.bytes(value);
+      if (value !== null) sink.bytes(value, key);
     }
   },
   '%': (sink) => sink.text('%'),
@@ -53,8 +53,8 @@ export function parseFormat(text: string, topic: string, nullText: string): Reco
 
 function createPlaceholder(text: string, letter: string, encoding: string | undefined, nullText: string): PlaceholderWriter {
   if (letter === 'k' || letter === 'v') {
-    if (encoding !== undefined && encoding !== 'hex' && encoding !== 'base64')
-      throw new UsageError('-f', text, `unknown encoding {${encoding}}`, 'Use {hex} or {base64}');
+    if (encoding !== undefined && encoding !== 'base64' && !Object.hasOwn(byteFormats, encoding))
+      throw new UsageError('-f', text, `unknown encoding {${encoding}}`, `Use one of ${Object.keys(byteFormats).join(', ')}, base64`);
     const name = letter === 'k' ? 'key' : 'value';
     return (sink, _, __, record, decoded) => {
       const bytes = record[name];
@@ -62,7 +62,8 @@ function createPlaceholder(text: string, letter: string, encoding: string | unde
       if (bytes === null) sink.text(nullText);
       else if (json !== undefined) sink.text(json);
       else if (encoding === undefined) sink.bytes(bytes);
-      else sink.text(bytes.toString(encoding));
+      else if (encoding === 'hex' || encoding === 'base64') sink.text(bytes.toString(encoding));
+      else sink.text(showBytes(bytes, encoding as ByteFormat).text);
     };
   }
   const part = placeholders[letter];

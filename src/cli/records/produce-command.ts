@@ -1,4 +1,13 @@
-import { type Cluster, ExactCopy, type KnownTopic, newIdentity, type ParsedRecord, Partitioner, Producer } from '#client';
+import {
+  type Cluster,
+  createPartitionFinder,
+  ExactCopy,
+  type KnownTopic,
+  newIdentity,
+  type ParsedRecord,
+  Partitioner,
+  Producer,
+} from '#client';
 import { formatBytes, pluralize } from '#notation';
 import { awaitLater, describeStandardInput, nodePlatform, resultWithin, silentLogger } from '#platform';
 import { commandLine } from '#platform/command-line.ts';
@@ -23,7 +32,7 @@ const commitIntervalMs = 2_000;
  * last committed record.
  */
 interface ProduceTarget {
-  add(record: ParsedRecord): void;
+  add(record: ParsedRecord): Promise<void> | undefined;
   waitForSpace(): Promise<void> | undefined;
   /**
    * With --resume, commits the transaction if the last commit was at least 2 s ago. Called between chunks of the input, and at least once
@@ -96,7 +105,8 @@ async function writeInput(
       if (chunk !== undefined) {
         for (const record of chunk.done ? reader.last() : reader.records(chunk.value)) {
           const encoded = encoder.encode(record, key, input);
-          target.add(encoded instanceof Promise ? await encoded : encoded);
+          const adding = target.add(encoded instanceof Promise ? await encoded : encoded);
+          if (adding !== undefined) await adding;
         }
         if (chunk.done) return;
         bytes += chunk.value.length;
@@ -117,14 +127,15 @@ function createPartitionChooser({ partition, keepPartitions, key, headers, times
   const partitioner = new Partitioner(topic.partitions.length, random.below(topic.partitions.length));
   return {
     moveOn: () => partitioner.selectNextPartition(),
-    choose(record: ParsedRecord): { partition: number; record: RecordInput } {
+    choose(record: ParsedRecord, kept?: number): { partition: number; record: RecordInput } {
       const complete: RecordInput = {
         key: record.key ?? key ?? null,
         value: record.value,
         headers: headers.length === 0 ? record.headers : [...(record.headers ?? []), ...headers],
         timestamp: record.timestamp ?? timestamp ?? clock.now(),
       };
-      if (!keepPartitions) return { partition: partition ?? partitioner.partitionOf(complete.key as Uint8Array | null), record: complete };
+      if (!keepPartitions)
+        return { partition: partition ?? kept ?? partitioner.partitionOf(complete.key as Uint8Array | null), record: complete };
       if (record.partition === undefined)
         throw new CliError('--keep-partitions: a record in the input has no "partition".', exitCodes.usage);
       if (record.partition >= topic.partitions.length)
@@ -141,10 +152,16 @@ async function createPlainTarget(cluster: Cluster, topic: KnownTopic, plan: Prod
   const identity = plan.isIdempotent ? await newIdentity(cluster) : undefined;
   const producer = new Producer({ cluster, topic, acks: plan.acks, compression: plan.compression, identity });
   const chooser = createPartitionChooser(plan, topic);
+  const findPartition = createPartitionFinder(cluster, topic);
+  const add = (parsed: ParsedRecord, kept?: number): undefined => {
+    const { partition, record } = chooser.choose(parsed, kept);
+    if (producer.add(partition, record)) chooser.moveOn();
+  };
   return {
     add(parsed) {
-      const { partition, record } = chooser.choose(parsed);
-      if (producer.add(partition, record)) chooser.moveOn();
+      const isResent = parsed.topic === topic.name && plan.partition === undefined && !plan.keepPartitions;
+      if (!isResent || parsed.partition === undefined || parsed.sourceOffset === undefined) return add(parsed);
+      return findPartition(parsed.partition, parsed.sourceOffset, parsed.key ?? plan.key ?? null).then((kept) => add(parsed, kept));
     },
     waitForSpace: () => producer.waitForSpace(),
     commitIfDue: () => undefined,
@@ -163,7 +180,7 @@ async function createResumableTarget(cluster: Cluster, topic: KnownTopic, plan: 
   let committedAt = cluster.clock.monotonic();
   let skipped = 0;
   return {
-    add(parsed) {
+    add(parsed): undefined {
       const { topic: source, partition: from, sourceOffset } = parsed;
       if (source === undefined || from === undefined || sourceOffset === undefined)
         throw new CliError(`--resume=${name}: a record in the input lacks "topic", "partition" or "offset".`, exitCodes.usage);

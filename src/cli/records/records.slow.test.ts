@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { partitionForRecordKey } from '#client';
 import { type Program, runMain, runMainInShell, runMainInTerminal } from '../testing.ts';
 
 describe('produce and consume with a running broker', { timeout: 60_000 }, () => {
@@ -48,6 +49,35 @@ describe('produce and consume with a running broker', { timeout: 60_000 }, () =>
       .trimEnd()
       .split('\n')
       .map((line) => JSON.parse(line));
+
+  test('a record that is produced to its own topic again keeps its partition, unless the key or the flags differ', async () => {
+    await run('', 'topic', 'create', 'prices', '--partitions=6');
+    await run('old', 'produce', 'prices', '-k', 'cake', '-p', '3');
+    const [original] = parseLines((await run('', 'consume', 'prices', '-e', '-o', 'ndjson')).output);
+    const copies = [
+      { ...original, value: 'corrected' },
+      { ...original, value: 'other key', key: 'tea' },
+      { ...original, value: 'other topic', topic: 'orders' },
+      { ...original, value: 'other cluster', partition: 4, offset: 70 },
+      { ...original, value: 'no such partition', partition: 6 },
+    ];
+
+    await run(asNdjson(copies), 'produce', 'prices', '-i', 'ndjson');
+    await run(asNdjson([{ ...original, value: 'chosen' }]), 'produce', 'prices', '-i', 'ndjson', '-p', '4');
+
+    const records = parseLines((await run('', 'consume', 'prices', '-e', '-o', 'ndjson')).output);
+    const [cake, tea] = ['cake', 'tea'].map((key) => partitionForRecordKey(Buffer.from(key), 6));
+    expect([cake, tea].filter((partition) => partition === 3 || partition === 4)).toEqual([]);
+    expect(Object.fromEntries(records.map(({ value, partition }) => [value, partition]))).toEqual({
+      old: 3,
+      corrected: 3,
+      'other key': tea,
+      'other topic': cake,
+      'other cluster': cake,
+      'no such partition': cake,
+      chosen: 4,
+    });
+  });
 
   test('produce accepts the ndjson output of consume, and with --resume writes each record exactly once', async () => {
     expect(await run(asNdjson(lines), 'produce', 'orders', '-i', 'ndjson', '--keep-partitions')).toEqual({

@@ -1,4 +1,4 @@
-import { originOfDeadLetter } from '#notation';
+import { keptPartition, originOfDeadLetter } from '#notation';
 import { BoundedMap } from '#platform';
 import { KafkaError, type LogRecord, type RecordInput } from '#protocol';
 import { isSystemTopic } from '../admin/list-topics.ts';
@@ -17,6 +17,7 @@ const readBytes = 256 * 1024;
 /** By this much, the clock of a producer may be ahead of the broker that wrote the dead letter. */
 const maxClockSkewMs = 60_000n;
 const maxGroupLength = 1_000;
+const maxOffset = 2n ** 63n - 1n;
 
 /** Why a dead letter cannot be resent. */
 export interface Refusal {
@@ -45,6 +46,24 @@ export function readSpan(cluster: Cluster, topic: KnownTopic, partition: number,
     const { reason, to } = outcome.gap;
     return reason === 'deleted' ? [{ records: [], nextOffset: to < until ? to : until }] : [];
   });
+}
+
+/**
+ * Returns a function that finds the {@link keptPartition} of a record that says where it was read. The user may have changed its key, or
+ * read it in another cluster. So the function reads the original, or later records with its key if compaction has removed it.
+ */
+export function createPartitionFinder(cluster: Cluster, topic: KnownTopic) {
+  const lastReads = new BoundedMap<number, Span & { readonly byKey: ReadonlyMap<string | undefined, LogRecord> }>(100);
+  return async (partition: number, from: bigint, key: Buffer | null): Promise<number | undefined> => {
+    let read = lastReads.get(partition);
+    if (partition < topic.partitions.length && (read === undefined || from < read.from || from >= read.until)) {
+      const batches = await readSpan(cluster, topic, partition, { from, until: maxOffset }).catch(withoutEvidence);
+      const byKey = new Map(batches.flatMap(({ records }) => records.map((each) => [each.key?.toString('latin1'), each] as const)));
+      lastReads.set(partition, (read = { from, until: batches.at(-1)?.nextOffset ?? maxOffset, byKey }));
+    }
+    const original = read?.byKey.get(key?.toString('latin1'));
+    return original && keptPartition({ topic: topic.name, partition, key: original.key }, { topic: topic.name, key });
+  };
 }
 
 /** Restores the original records of dead letters. */
@@ -80,8 +99,8 @@ export class Originals {
     const unconfirmed = { reason: `only their headers say that they are from ${topic.name}`, unconfirmedTopic: topic.name };
     if (!isNamed && !(origin.group && (await this.#findTopicsOfGroup(origin.group)).has(topic.name))) return unconfirmed;
     const count = topic.partitions.length;
-    const isKnown = origin.partition !== undefined && origin.partition < count;
-    const partition = isKnown ? origin.partition! : letter.key === null ? 0 : partitionForRecordKey(letter.key, count);
+    const kept = keptPartition({ ...origin, key: letter.key }, { topic: topic.name, key: letter.key }, count);
+    const partition = kept ?? (letter.key === null ? 0 : partitionForRecordKey(letter.key, count));
     if (isNamed && (letter.value !== null || origin.offset === undefined)) {
       const headers = letter.headers.filter(({ key }) => !origin.isAdded(key));
       return { topic, partition, record: { key: letter.key, value: letter.value, headers } };
@@ -89,7 +108,7 @@ export class Originals {
     if (origin.offset === undefined) return unconfirmed;
     // A worker can make its group read a topic. It may then get a record of that topic resent, but never one that it has made up.
     const span = { from: origin.offset, until: origin.offset + 1n };
-    const batches = isKnown ? await readSpan(this.#cluster, topic, partition, span).catch(withoutEvidence) : [];
+    const batches = kept === undefined ? [] : await readSpan(this.#cluster, topic, kept, span).catch(withoutEvidence);
     const source = batches.flatMap(({ records }) => records)[0];
     if (letter.value !== null && !source?.value?.equals(letter.value)) return unconfirmed;
     // A record that is newer than its dead letter belongs to a new topic with the same name.

@@ -1,11 +1,9 @@
-/** Types without imports, so that tests in Node.js can use them without the types of the DOM. */
+/** Types that tests in Node.js can use without the types of the DOM. */
+import type { ShownBytes } from '#notation';
 
-export interface Decoded {
-  readonly text: string;
+export interface Decoded extends ShownBytes {
   /** Id or GUID in the schema registry. */
   readonly schemaId?: number | string | undefined;
-  /** Why the bytes could not be decoded in the chosen format. The text is then in a different format. */
-  readonly problem?: string | undefined;
   /** Like `problem`, for bytes that may only look like a schema id: other binary data can start with a zero byte, too. */
   readonly remark?: string | undefined;
 }

@@ -176,6 +176,58 @@ test.skipIf(!hasChromium)('a record can be edited before it is sent again, and b
   expect((await readRecords('edited')).at(-1)).toEqual({ key: { base64: '/wA=' }, value, headers: [['edited', 'yes']] });
 });
 
+test.skipIf(!hasChromium)('a resent, corrected or imported record keeps its partition, unless the user chooses another', async () => {
+  await client.createTopic({ name: 'prices', partitions: 6 });
+  // Java's hash puts this key into another partition.
+  await client.writeRecords({ topic: 'prices', partition: 3, records: [{ key: 'cake', value: 'old' }] });
+  const page = await openRecords('prices', '/3/0');
+  const dialog = page.getByRole('dialog');
+  const submit = async (name: string) => {
+    await dialog.getByRole('button', { name, exact: true }).click();
+    await dialog.waitFor({ state: 'hidden' });
+  };
+
+  await page.getByRole('button', { name: 'Resend', exact: true }).click();
+  await dialog.getByText('Writes 1 record to prices, partition 3.').waitFor();
+  await submit('Resend');
+  await page.getByRole('button', { name: 'Edit and resend' }).click();
+  await dialog.getByLabel('Key', { exact: true }).fill('tea');
+  await dialog.getByText('Leave empty to let the key determine it').waitFor();
+  await dialog.getByLabel('Key', { exact: true }).fill('cake');
+  await dialog.getByText('Leave empty to keep partition 3').waitFor();
+  await submit('Send');
+  await page.getByRole('button', { name: 'Edit and resend' }).click();
+  await dialog.getByLabel('Partition').fill('4');
+  await submit('Send');
+  await page.getByRole('button', { name: 'Send record' }).click();
+  await dialog.getByLabel('Input').selectOption('several');
+  await dialog.getByLabel('Or paste records').fill('{"topic":"prices","partition":3,"key":"cake","value":"new"}');
+  await submit('Send');
+
+  const { records } = await client.readRecordsPage({ topic: 'prices' });
+  expect(records.map(({ partition }) => partition).sort()).toEqual([3, 3, 3, 3, 4]);
+});
+
+test.skipIf(!hasChromium)('a dead letter of Spring shows its numbers, and its correction keeps the bytes and the partition', async () => {
+  await createTopic('spring');
+  await createTopic('spring-dlt');
+  const key = Buffer.from('00000000000f1206', 'hex');
+  const headers = { 'kafka_dlt-original-topic': 'spring', 'kafka_dlt-original-partition': '\0\0\0\x01', 'bell\x07': '\x1b[2J!' };
+  await client.writeRecords({ topic: 'spring-dlt', partition: 0, records: [{ key, value: 'refused', headers }] });
+  const page = await openRecords('spring-dlt', '/0/0');
+
+  await page.getByText('Long is a guess').waitFor();
+  await page.getByRole('row', { name: /987654/ }).waitFor();
+  expect(await page.locator('.record-panel dd').allInnerTexts()).toEqual(['spring', '1', '\\u001b[2J!']);
+  expect(await page.locator('main').textContent()).not.toMatch(/[^\P{Cc}\n]/u);
+  await page.getByRole('button', { name: 'Edit and resend' }).click();
+  expect(await page.getByRole('dialog').getByLabel('Key', { exact: true }).inputValue()).toBe('00 00 00 00 00 0f 12 06');
+  await page.getByRole('dialog').getByRole('button', { name: 'Send', exact: true }).click();
+  await page.getByText('Wrote the record to spring, partition 1,').waitFor();
+
+  expect(await readRecords('spring')).toEqual(await readRecords('spring-dlt'));
+});
+
 test.skipIf(!hasChromium)(
   'an export can be imported into another topic without loss',
   async () => {

@@ -1,5 +1,6 @@
 import './json.css';
 import type { ComponentChildren, JSX } from 'preact';
+import { escapeControls } from '#notation';
 
 /** A string, which may be cut off, with the colon that makes it a name; a number; or a literal. */
 const token = /("(?:[^"\\]|\\.?)*"?)(?=(\s*:)?)|(-?\d[\d.eE+-]*)|true|false|null/g;
@@ -29,7 +30,8 @@ export function Code({ text, isJson, isProtobuf, matches }: CodeProps): JSX.Elem
     while (at < end) {
       const [from, to] = ranges[range] ?? [end, end];
       const next = Math.min(end, at < from ? from : to);
-      pieces.push(at < from ? text.slice(at, next) : <mark>{text.slice(at, next)}</mark>);
+      const piece = escapeControls(text.slice(at, next));
+      pieces.push(at < from ? piece : <mark>{piece}</mark>);
       at = next;
       if (at >= to) range++;
     }

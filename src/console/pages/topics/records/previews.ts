@@ -39,7 +39,7 @@ export function previewOf(record: KafkaRecord, decoder: Decoder): PendingPreview
   if (bytes === null) return undefined;
   const remember = ({ text }: Decoded) => {
     // Hexadecimal digits are longer than their text.
-    const whole = isText && text.length === Math.min(content.length, checkedLength) ? content : text;
+    const whole = isText && text.length === checkedLength && content.length > checkedLength ? content : text;
     const isJson = decoder.format !== 'text' && (whole.length > checkedLength ? /^\s*[{[]/.test(whole) : isJsonStructure(whole));
     const preview = { text: isJson ? readableJson(whole) : whole, isJson };
     cache.set(record, preview);

@@ -1,7 +1,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useContext, useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { KafkaRecord } from '#http/client/index.ts';
-import { parseJsonPath, valuesAt } from '#notation';
+import { parseJsonPath, showHeader, valuesAt } from '#notation';
 import { Icon } from '../../../components/icon.tsx';
 import { Code } from '../../../components/json/code.tsx';
 import type { LazyColumn } from '../../../components/lazy-table/lazy-table.tsx';
@@ -11,6 +11,7 @@ import { excerptOf } from './excerpt.ts';
 import { unquote } from './fields/conditions.ts';
 import { RecordList, titleOfField, toggleColumn, useColumns, useMatches } from './fields/use-fields.ts';
 import { type Preview, previewOf, sampleOf } from './previews.ts';
+import { toBytes } from './shown-record.ts';
 import { isMarker, StateBadge } from './transactions/record-state.tsx';
 
 /** Pixels of a character, and of the padding of a cell, as in record-table.css. */
@@ -151,8 +152,9 @@ function timeOf({ timestamp }: KafkaRecord): string {
 }
 
 function headersOf({ headers }: Pick<KafkaRecord, 'headers'>): string {
-  const textOf = (content: unknown) => (content === null || typeof content === 'string' ? content : '(binary)');
-  return headers.map(([name, content]) => `${name}: ${textOf(content)}`).join(', ');
+  return headers
+    .map(([name, content]) => `${name}: ${content === null ? null : showHeader(String(name), toBytes(content)!).text}`)
+    .join(', ');
 }
 
 interface CellProps {

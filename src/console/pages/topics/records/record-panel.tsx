@@ -1,13 +1,13 @@
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
-import { formatBytes, indentJson, isJsonStructure, readableJson } from '#notation';
+import { formatBytes, indentJson, isJsonStructure, readableJson, readableText, showHeader } from '#notation';
 import { useLoad } from '../../../api.ts';
 import { CopyButton } from '../../../components/copy-button.tsx';
 import { ErrorNotice } from '../../../components/error-notice.tsx';
 import { Icon } from '../../../components/icon.tsx';
 import { type FieldActions, JsonView, LongCode } from '../../../components/json/json-view.tsx';
 import { notify } from '../../../components/toasts.tsx';
-import { decodeText, toBase64, toHex } from '../../../decode/bytes.ts';
+import { toBase64 } from '../../../decode/bytes.ts';
 import { type DecodeFormat, decodeFormats } from '../../../decode/decode.ts';
 import { type Decoder, useResolved } from '../../../decode/use-decoder.ts';
 import { formatTime } from '../../../format.ts';
@@ -128,7 +128,7 @@ interface ContentProps {
 function Content({ title, record, decoder }: ContentProps): JSX.Element {
   const { topic, part, format } = decoder;
   const decoded = useResolved(useMemo(() => decodePart(record, decoder), [record, decoder]));
-  const { text = '', schemaId, problem, remark } = decoded ?? {};
+  const { text = '', schemaId, problem, remark, guess } = decoded ?? {};
   const isRaw = format === 'hex' || format === 'text';
   const matches = useMatches();
   const columns = useColumns();
@@ -157,7 +157,7 @@ function Content({ title, record, decoder }: ContentProps): JSX.Element {
                 {typeof schemaId === 'number' ? `Schema ${schemaId}` : 'Schema'}
               </Link>
             )}
-            {part === 'key' && text !== '' && text === decodeText(record.key!) && (
+            {part === 'key' && text !== '' && text === readableText(record.key!) && (
               <button type="button" class="plain" onClick={() => addFilter(topic, { key: text })}>
                 Filter by key
               </button>
@@ -186,6 +186,7 @@ function Content({ title, record, decoder }: ContentProps): JSX.Element {
       ) : (
         <JsonView label={title} text={text} isRaw={isRaw} matches={matches} fields={part === 'value' ? fields : undefined} />
       )}
+      {guess !== undefined && <p class="muted">{guess} is a guess, because the bytes are not text.</p>}
       {remark !== undefined && <p class="muted">The data starts like a schema id. {remark}</p>}
     </section>
   );
@@ -198,12 +199,18 @@ function Headers({ headers }: Pick<ShownRecord, 'headers'>): JSX.Element {
     <section>
       <h3>Headers</h3>
       <dl class="headers" tabIndex={0}>
-        {headers.map(([name, value], index) => (
-          <div key={index}>
-            <dt>{show(name)}</dt>
-            <dd>{value === null ? <i class="muted">null</i> : show(decodeText(value) ?? toHex(value))}</dd>
-          </div>
-        ))}
+        {headers.map(([name, value], index) => {
+          const shown = value && showHeader(name, value);
+          return (
+            <div key={index}>
+              <dt>{show(name)}</dt>
+              <dd>
+                {shown === null ? <i class="muted">null</i> : show(shown.text)}
+                {shown?.guess && <i class="muted"> {shown.guess}, guessed</i>}
+              </dd>
+            </div>
+          );
+        })}
       </dl>
     </section>
   );
@@ -213,7 +220,7 @@ function Headers({ headers }: Pick<ShownRecord, 'headers'>): JSX.Element {
 function HistoryLink({ record: { topic, partition, key, headers } }: { record: ShownRecord }): JSX.Element | null {
   const formats = [...useLocation().query].filter(([name]) => name === 'format' || name === 'keyFormat');
   if (!key?.length) return null;
-  const text = decodeText(key);
+  const text = readableText(key);
   // The filter `key` would see the decoded JSON of a key with a schema.
   const isPlain = text !== undefined && !/\p{Cc}/u.test(text) && !headers.some(([name]) => name === '__key_schema_id');
   const query = new URLSearchParams([isPlain ? ['key', text] : ['keyBase64', toBase64(key)], ['partition', String(partition)], ...formats]);

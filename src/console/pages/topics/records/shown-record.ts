@@ -1,5 +1,5 @@
 import type { Bytes, KafkaRecord } from '#http/client/index.ts';
-import { fromBase64 } from '../../../decode/bytes.ts';
+import { encodeText, fromBase64 } from '../../../decode/bytes.ts';
 import type { Decoded, PartDecoder } from '../../../decode/decoded.ts';
 
 /** A record as the views use it. The key, value and headers are bytes, as in the log. A null value is a tombstone. */
@@ -15,8 +15,6 @@ export interface ShownRecord {
   readonly headers: readonly (readonly [name: string, value: Uint8Array | null])[];
   readonly transaction?: KafkaRecord['transaction'];
 }
-
-const encoder = new TextEncoder();
 
 /**
  * Converts a record of the HTTP API.
@@ -43,6 +41,6 @@ export function decodePart(record: ShownRecord, { part, headerName, decode }: Pa
 
 export function toBytes(json: Bytes): Uint8Array | null {
   if (json === null) return null;
-  if (typeof json === 'string') return encoder.encode(json);
+  if (typeof json === 'string') return encodeText(json);
   return fromBase64(json.base64);
 }

@@ -22,9 +22,10 @@ test('headers are a list in JSON', () => {
     ['a', encodeText('b')],
     ['c', Uint8Array.of(0xff)],
     ['d', null],
+    ['retry_topic-attempts', Uint8Array.of(2)],
   ];
 
   expect(recordToCsv({ ...record, key: null, value: null, headers }, decode)).toContain(
-    ',"[[""a"",""b""],[""c"",""0xff""],[""d"",null]]"\r\n',
+    ',"[[""a"",""b""],[""c"",""ff""],[""d"",null],[""retry_topic-attempts"",""2""]]"\r\n',
   );
 });

@@ -1,4 +1,4 @@
-import { decodeText, toHex } from '../../../../decode/bytes.ts';
+import { showHeader } from '#notation';
 import type { ShownRecord } from '../shown-record.ts';
 
 /** The byte order mark makes spreadsheets read the file as UTF-8. */
@@ -13,7 +13,7 @@ const formula = /^[=+\-@\t]/;
  */
 export function recordToCsv(record: ShownRecord, decode: (bytes: Uint8Array, part: 'key' | 'value') => string): string {
   const { topic, partition, offset, timestamp, key, value, headers } = record;
-  const names = headers.map(([name, content]) => [name, content === null ? null : (decodeText(content) ?? `0x${toHex(content, '')}`)]);
+  const names = headers.map(([name, content]) => [name, content && showHeader(name, content).text]);
   const cells = [
     topic,
     partition,

@@ -1,5 +1,5 @@
-import { isJsonStructure } from '#notation';
-import { decodeText, encodeText, parseHex, toHex } from '../../../../decode/bytes.ts';
+import { isJsonStructure, readableText, toHex } from '#notation';
+import { encodeText, parseHex } from '../../../../decode/bytes.ts';
 import { findSyntaxError } from './json-syntax.ts';
 
 export type EditFormat = 'json' | 'text' | 'hex' | 'file' | 'null';
@@ -18,7 +18,7 @@ const changedByTextFields = /\r/;
 /** Chooses the format in which bytes can be edited without changing the rest of them. */
 export function editBytes(bytes: Uint8Array | null): EditedBytes {
   if (bytes === null) return { format: 'null', text: '' };
-  const text = decodeText(bytes);
+  const text = readableText(bytes);
   if (text === undefined || changedByTextFields.test(text)) return { format: 'hex', text: toHex(bytes), bytes };
   return { format: isJsonStructure(text) ? 'json' : 'text', text, bytes };
 }
@@ -30,7 +30,7 @@ export function changeFormat(edited: EditedBytes, format: EditFormat): EditedByt
   if (format === 'null' || format === 'file') return { format, text: '' };
   try {
     const bytes = toBytes(edited) ?? new Uint8Array();
-    const text = format === 'hex' ? toHex(bytes) : (decodeText(bytes) ?? '');
+    const text = format === 'hex' ? toHex(bytes) : (readableText(bytes) ?? '');
     return { format, text };
   } catch {
     return { format, text: '' };

@@ -22,10 +22,11 @@ export interface ImportDialogProps {
 export function ImportDialog({ topic, children, onSent, onClose }: ImportDialogProps): JSX.Element {
   const [text, setText] = useState('');
   const [file, setFile] = useState<File>();
-  const [keeps, setKeeps] = useState({ keepsPartition: false, keepsTimestamp: true });
+  const [keeps, setKeeps] = useState<{ keepsPartition?: boolean; keepsTimestamp: boolean }>({ keepsTimestamp: true });
   const [written, setWritten] = useState(0);
   const input = useMemo(() => file ?? new Blob([text]), [file, text]);
-  const { data: found, error, isLoading } = useLoad((signal) => checkImport(input, signal), [input]);
+  const { data: found, error, isLoading } = useLoad((signal) => checkImport(input, topic, signal), [input]);
+  const keepsPartition = keeps.keepsPartition ?? found?.isResend ?? false;
   const writer = useRef<{ key: unknown[]; writer: RecordWriter }>(undefined);
   const closing = useMemo(() => new AbortController(), []);
   useEffect(() => () => closing.abort(), [closing]);
@@ -33,7 +34,7 @@ export function ImportDialog({ topic, children, onSent, onClose }: ImportDialogP
     const key = [input, keeps];
     // After an error, the records that are still missing are written.
     if (writer.current?.key.every((part, index) => part === key[index]) !== true)
-      writer.current = { key, writer: new RecordWriter(readImport(input, { topic, ...keeps })) };
+      writer.current = { key, writer: new RecordWriter(readImport(input, { topic, ...keeps, keepsPartition })) };
     const current = writer.current.writer;
     await current.run({ signal: closing.signal, onProgress: setWritten });
     notify(`Wrote ${formatCountOf(current.written, 'record')} to ${topic}.`);
@@ -64,7 +65,7 @@ export function ImportDialog({ topic, children, onSent, onClose }: ImportDialogP
       )}
       <Choice
         label="Keep the partitions in the records. Otherwise, the key determines the partition."
-        isChosen={keeps.keepsPartition}
+        isChosen={keepsPartition}
         onChange={(keepsPartition) => setKeeps({ ...keeps, keepsPartition })}
       />
       <Choice

@@ -6,7 +6,8 @@ import { parseRecord } from './record-json.ts';
 const maxLineLength = 8 * 1024 * 1024;
 
 export interface ImportOptions {
-  readonly topic: string;
+  /** Undefined to keep the topic in each record. */
+  readonly topic?: string;
   readonly keepsPartition: boolean;
   readonly keepsTimestamp: boolean;
 }
@@ -15,6 +16,8 @@ export interface ImportOptions {
 export interface ImportSummary {
   readonly records: number;
   readonly bytes: number;
+  /** Whether all records say that they are from the target topic. */
+  readonly isResend: boolean;
 }
 
 /**
@@ -32,21 +35,28 @@ export async function* readImport(text: Blob, options: ImportOptions): AsyncGene
 }
 
 /** Reads all records without writing them, so that an error is found before anything is written. */
-export async function checkImport(text: Blob, signal: AbortSignal): Promise<ImportSummary> {
+export async function checkImport(text: Blob, topic: string, signal: AbortSignal): Promise<ImportSummary> {
   let records = 0;
   let bytes = 0;
-  for await (const record of readImport(text, { topic: '', keepsPartition: true, keepsTimestamp: true })) {
+  let isResend = true;
+  for await (const record of readImport(text, { keepsPartition: true, keepsTimestamp: true })) {
     signal.throwIfAborted();
     records++;
+    isResend &&= record.topic === topic;
     bytes += sizeOf(record);
   }
-  return { records, bytes };
+  return { records, bytes, isResend: isResend && records > 0 };
 }
 
 function toRecord(line: string, number: number, { topic, keepsPartition, keepsTimestamp }: ImportOptions): NewRecord {
   try {
     const { partition, timestamp, ...record } = parseRecord(line);
-    return { ...record, topic, partition: keepsPartition ? partition : undefined, timestamp: keepsTimestamp ? timestamp : undefined };
+    return {
+      ...record,
+      topic: topic ?? record.topic ?? '',
+      partition: keepsPartition ? partition : undefined,
+      timestamp: keepsTimestamp ? timestamp : undefined,
+    };
   } catch (error) {
     throw new Error(`Line ${number}: ${error instanceof SyntaxError ? 'This is not JSON: ' : ''}${(error as Error).message}`);
   }

@@ -61,7 +61,7 @@ function findNumberError(text: string, max: number): string | undefined {
 }
 
 /** Repeats the record once for each copy. */
-export function* recordsOf(draft: RecordDraft): Generator<NewRecord, void, undefined> {
+export function* recordsOf(draft: RecordDraft, defaultPartition?: number): Generator<NewRecord, void, undefined> {
   const { topic, key, value, headers, partition, timestamp } = draft;
   const record: NewRecord = {
     topic,
@@ -70,7 +70,7 @@ export function* recordsOf(draft: RecordDraft): Generator<NewRecord, void, undef
     // A value that was not changed keeps its bytes.
     valueSchema: value.format === 'json' && value.bytes === undefined ? draft.valueSchema : undefined,
     headers: headers.map((header) => [header.name, toBytes(header.value)]),
-    partition: partition === '' ? undefined : Number(partition),
+    partition: partition === '' ? defaultPartition : Number(partition),
     timestamp: timestamp === '' ? undefined : Date.parse(timestamp),
   };
   for (let copy = 0; copy < Number(draft.copies); copy++) yield record;

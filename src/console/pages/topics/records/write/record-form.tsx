@@ -6,17 +6,19 @@ import type { EditedBytes } from './edited-bytes.ts';
 import { type DraftErrors, maxCopies, type RecordDraft } from './record-draft.ts';
 
 const valueFormats = { json: 'JSON', text: 'Text', hex: 'Hex', file: 'File', null: 'Tombstone' };
-const keyFormats = { text: 'Text', hex: 'Hex', null: 'No key' };
-const headerFormats = { text: 'Text', hex: 'Hex', null: 'Null' };
+const keyFormats = { text: 'Text', json: 'JSON', hex: 'Hex', null: 'No key' };
+const headerFormats = { text: 'Text', json: 'JSON', hex: 'Hex', null: 'Null' };
 
 export interface RecordFormProps {
   readonly draft: RecordDraft;
   readonly errors: DraftErrors;
+  /** The partition that the record gets if its field is empty. */
+  readonly kept: number | undefined;
   onChange(draft: RecordDraft): void;
 }
 
 /** The fields of one record. */
-export function RecordForm({ draft, errors, onChange }: RecordFormProps): JSX.Element {
+export function RecordForm({ draft, errors, kept, onChange }: RecordFormProps): JSX.Element {
   const set = (changes: Partial<RecordDraft>) => onChange({ ...draft, ...changes });
   // An empty field is not an error before something was typed.
   const valueError = draft.value.text === '' && draft.value.format === 'json' ? undefined : errors['value'];
@@ -46,7 +48,8 @@ export function RecordForm({ draft, errors, onChange }: RecordFormProps): JSX.El
       <div class="field-row">
         <TextField
           label="Partition"
-          hint="Leave empty to let the key determine it"
+          hint={kept === undefined ? 'Leave empty to let the key determine it' : `Leave empty to keep partition ${kept}`}
+          placeholder={String(kept ?? '')}
           type="number"
           min="0"
           value={draft.partition}

@@ -30,7 +30,7 @@ test('an exported record has the same bytes after it was imported', () => {
       });
 
       expect(line).not.toMatch(/[\r\n]/);
-      expect(parseRecord(line)).toEqual({ key, value, headers: pairs, partition: number, timestamp: number });
+      expect(parseRecord(line)).toEqual({ topic: 'orders', key, value, headers: pairs, partition: number, timestamp: number });
     }),
   );
 });

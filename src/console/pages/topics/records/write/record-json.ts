@@ -1,11 +1,11 @@
-import { RecordJson, type ValueFormat } from '#notation';
-import { decodeText, encodeText, fromBase64, toBase64 } from '../../../../decode/bytes.ts';
+import { decodeUtf8, RecordJson, type ValueFormat } from '#notation';
+import { encodeText, fromBase64, toBase64 } from '../../../../decode/bytes.ts';
 import type { ShownRecord } from '../shown-record.ts';
 import type { NewRecord } from './new-record.ts';
 
 const recordJson = new RecordJson<Uint8Array>({
   encodeText,
-  decodeText,
+  decodeText: decodeUtf8,
   toBase64,
   fromBase64(text) {
     try {
@@ -18,7 +18,7 @@ const recordJson = new RecordJson<Uint8Array>({
 
 /** Embeds a JSON value, so that tools such as jq can read it, unless that would lose its line breaks or the white space around it. */
 function losslessFormatOf(value: Uint8Array | null): ValueFormat {
-  return value !== null && /^\s|\s$|[\r\n]/.test(decodeText(value) ?? '') ? 'text' : 'json';
+  return value !== null && /^\s|\s$|[\r\n]/.test(decodeUtf8(value) ?? '') ? 'text' : 'json';
 }
 
 /** Formats a record as a line that {@link parseRecord}, the HTTP API and `kafka-lite-cluster produce --input=ndjson` read without loss. */
@@ -29,10 +29,11 @@ export function recordToJson({ topic, partition, offset, timestamp, key, value, 
 }
 
 /** Parses a line of NDJSON. @throws Error that says what is wrong */
-export function parseRecord(line: string): Omit<NewRecord, 'topic'> {
-  const { key, value, headers = [], partition, timestamp } = recordJson.parseRecord(line);
+export function parseRecord(line: string): Omit<NewRecord, 'topic'> & { readonly topic?: string | undefined } {
+  const { topic, key, value, headers = [], partition, timestamp } = recordJson.parseRecord(line);
   const toBytes = (content: Uint8Array | string | null) => (typeof content === 'string' ? encodeText(content) : content);
   return {
+    topic,
     key,
     value: toBytes(value),
     headers: headers.map((header) => [header.key, toBytes(header.value)]),

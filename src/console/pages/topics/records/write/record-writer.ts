@@ -1,6 +1,7 @@
 import { KafkaHttpError } from '#http/client/index.ts';
+import { decodeUtf8, toHex } from '#notation';
 import { api } from '../../../../api.ts';
-import { decodeText, toBase64, toHex } from '../../../../decode/bytes.ts';
+import { toBase64 } from '../../../../decode/bytes.ts';
 import { formatCountOf } from '../../../../format.ts';
 import { type NewRecord, sizeOf } from './new-record.ts';
 import { postRecords } from './post-records.ts';
@@ -103,7 +104,7 @@ export class RecordWriter {
 
 function toJsonWithSchema({ topic: _, value, ...others }: NewRecord): string {
   const json = JSON.stringify(others, (_, each) => (each instanceof Uint8Array ? { base64: toBase64(each) } : each));
-  return `{"value":${decodeText(value!)},${json.slice(1)}`;
+  return `{"value":${decodeUtf8(value!)},${json.slice(1)}`;
 }
 
 /** Creates an idempotency key. Does not use `crypto.randomUUID`, which pages over plain HTTP from another machine lack. */

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
-import { formatBytes, originOfDeadLetter } from '#notation';
+import { formatBytes, keptPartition, originOfDeadLetter } from '#notation';
 import { Choice } from '../../../../components/choice.tsx';
 import { Dialog } from '../../../../components/dialog.tsx';
 import { SelectField } from '../../../../components/field.tsx';
@@ -11,6 +11,7 @@ import { SendBackDialog } from '../../../dead-letters/send-back-dialog.tsx';
 import type { ShownRecord } from '../shown-record.ts';
 import { type NewRecord, sizeOf } from './new-record.ts';
 import { RecordWriter } from './record-writer.ts';
+import { usePartitionCount } from './use-partition-count.ts';
 
 export interface ResendDialogProps {
   /** Records of one topic. */
@@ -24,8 +25,10 @@ export default function ResendDialog({ records, onSent, onClose }: ResendDialogP
   const hasDeadLetters = useMemo(() => records.some(({ headers }) => originOfDeadLetter(headers) !== undefined), [records]);
   const [isBack, setBack] = useState(hasDeadLetters);
   const [topic, setTopic] = useState(records[0]!.topic);
-  const [keeps, setKeeps] = useState({ keepsPartition: false, keepsTimestamp: false, keepsErrorHeaders: true });
-  const plan = useMemo(() => planResend(records, { ...keeps, topic }), [records, keeps, topic]);
+  const [keeps, setKeeps] = useState<Keeps>({ keepsTimestamp: false, keepsErrorHeaders: true });
+  const partitions = usePartitionCount(topic);
+  const plan = useMemo(() => planResend(records, topic, partitions, keeps), [records, topic, partitions, keeps]);
+  const kept = plan.every(({ partition }) => partition !== undefined) ? new Set(plan.map(({ partition }) => partition)) : undefined;
   const writer = useRef<{ plan: typeof plan; writer: RecordWriter }>(undefined);
   const submit = async () => {
     // After an error, the records that are still missing are written.
@@ -60,7 +63,7 @@ export default function ResendDialog({ records, onSent, onClose }: ResendDialogP
       <TopicField value={topic} onChange={setTopic} />
       <Choice
         label="Keep the partition"
-        isChosen={keeps.keepsPartition}
+        isChosen={kept !== undefined}
         onChange={(keepsPartition) => setKeeps({ ...keeps, keepsPartition })}
       />
       <Choice
@@ -77,7 +80,8 @@ export default function ResendDialog({ records, onSent, onClose }: ResendDialogP
       )}
       <div class="notice" role="status">
         <div>
-          Writes {formatCountOf(plan.length, 'record')} to <strong>{topic}</strong>.
+          Writes {formatCountOf(plan.length, 'record')} to <strong>{topic}</strong>
+          {kept?.size === 1 && `, partition ${plan[0]!.partition}`}.
         </div>
         <div>
           Keys and values stay as they are ({formatBytes(plan.reduce((sum, record) => sum + sizeOf(record), 0))}). The existing records stay
@@ -88,23 +92,25 @@ export default function ResendDialog({ records, onSent, onClose }: ResendDialogP
   );
 }
 
-interface ResendOptions {
-  readonly topic: string;
-  readonly keepsPartition: boolean;
+interface Keeps {
+  /** Undefined until the user chooses. `keptPartition` then decides. */
+  readonly keepsPartition?: boolean;
   readonly keepsTimestamp: boolean;
   readonly keepsErrorHeaders: boolean;
 }
 
 /** Creates the copies of records for a topic that the user has chosen. */
-function planResend(records: readonly ShownRecord[], options: ResendOptions): NewRecord[] {
-  return records.map(({ key, value, headers, partition, timestamp }) => {
+function planResend(records: readonly ShownRecord[], topic: string, partitions: number | undefined, options: Keeps): NewRecord[] {
+  return records.map((record) => {
+    const { key, value, headers, partition, timestamp } = record;
+    const kept = options.keepsPartition === false ? undefined : keptPartition(record, { topic, key }, partitions);
     const origin = options.keepsErrorHeaders ? undefined : originOfDeadLetter(headers);
     return {
-      topic: options.topic,
+      topic,
       key,
       value,
       headers: headers.filter(([name]) => !origin?.isAdded(name)),
-      partition: options.keepsPartition ? partition : undefined,
+      partition: kept ?? (options.keepsPartition ? partition : undefined),
       timestamp: options.keepsTimestamp && Number(timestamp) >= 0 ? Number(timestamp) : undefined,
     };
   });

@@ -1,6 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { originOfDeadLetter } from '#notation';
+import { keptPartition, originOfDeadLetter } from '#notation';
 import { api, useLoad } from '../../../../api.ts';
 import { Dialog } from '../../../../components/dialog.tsx';
 import { SelectField } from '../../../../components/field.tsx';
@@ -10,11 +10,13 @@ import { toBase64 } from '../../../../decode/bytes.ts';
 import { formatCountOf } from '../../../../format.ts';
 import { usePartsWithSchema } from '../../topic-schemas.tsx';
 import type { ShownRecord } from '../shown-record.ts';
+import { toBytes } from './edited-bytes.ts';
 import { ImportDialog } from './import-dialog.tsx';
 import { type DecodedValue, draftOf, findErrors, newDraft, type RecordDraft, recordsOf } from './record-draft.ts';
 import { RecordForm } from './record-form.tsx';
 import { RecordWriter } from './record-writer.ts';
 import { SchemaRecordDialog } from './schema-record-dialog.tsx';
+import { usePartitionCount } from './use-partition-count.ts';
 
 export interface SendDialogProps {
   readonly topic: string;
@@ -82,9 +84,11 @@ function RecordDialog({
   );
   const writer = useRef<{ draft: RecordDraft; writer: RecordWriter }>(undefined);
   const errors = findErrors(draft);
+  const partitions = usePartitionCount(draft.topic);
+  const kept = original && !errors['key'] ? keptPartition(original, { ...draft, key: toBytes(draft.key) }, partitions) : undefined;
   const submit = async () => {
     // After an error, the records that are still missing are written.
-    if (writer.current?.draft !== draft) writer.current = { draft, writer: new RecordWriter(recordsOf(draft)) };
+    if (writer.current?.draft !== draft) writer.current = { draft, writer: new RecordWriter(recordsOf(draft, kept)) };
     const current = writer.current.writer;
     await current.run();
     const { topic, partition, offset } = current.last!;
@@ -108,7 +112,7 @@ function RecordDialog({
       {original !== undefined && (
         <TopicField value={draft.topic} error={errors['topic']} onChange={(changed) => setDraft({ ...draft, topic: changed })} />
       )}
-      <RecordForm draft={draft} errors={errors} onChange={setDraft} />
+      <RecordForm draft={draft} errors={errors} kept={kept} onChange={setDraft} />
     </Dialog>
   );
 }

@@ -1,0 +1,22 @@
+import { type Header, originOfDeadLetter } from './dead-letters.ts';
+
+interface KeyedRecord {
+  readonly topic: string;
+  readonly key: Uint8Array | null;
+}
+
+/**
+ * The partition of a record that is resent or corrected. With the same topic and key, even a null key, the copy stays with the original.
+ * Hashing the key again could separate them: clients use different hashes, and topics grow. A dead letter also belongs to its origin.
+ * @param partitions the number of partitions in the topic of the copy, if it is known
+ * @returns undefined if the copy is partitioned like a new record
+ */
+export function keptPartition(
+  original: KeyedRecord & { readonly partition: number | undefined; readonly headers?: readonly Header[] },
+  { topic, key }: KeyedRecord,
+  partitions = Number.POSITIVE_INFINITY,
+): number | undefined {
+  const home = original.topic === topic ? original : originOfDeadLetter(original.headers ?? []);
+  const isSameKey = key?.length === original.key?.length && (key ?? []).every((byte, index) => byte === original.key![index]);
+  return isSameKey && home?.topic === topic && home.partition !== undefined && home.partition < partitions ? home.partition : undefined;
+}

@@ -1,0 +1,111 @@
+/** The decoder with which the console and the command line show keys, values and headers that have no schema. */
+
+/** The formats, with their titles. Numbers are big-endian, as Kafka's serializers write them. */
+export const byteFormats = {
+  auto: 'Automatic',
+  text: 'Text',
+  hex: 'Hex',
+  integer: 'Integer',
+  long: 'Long',
+  double: 'Double',
+  uuid: 'UUID',
+};
+export type ByteFormat = keyof typeof byteFormats;
+
+export interface ShownBytes {
+  /** Has no control characters other than tabs and line breaks. */
+  readonly text: string;
+  /** The title of the format, if only a guess has made the bytes a number or a UUID. */
+  readonly guess?: string | undefined;
+  /** Why the bytes do not have the chosen format. The text is then hex. */
+  readonly problem?: string | undefined;
+}
+
+const sizes = { integer: 4, long: 8, double: 8, uuid: 16 };
+const controlCharacters = /[^\P{Cc}\t\n\r]/gu;
+/** Spring Kafka and Spring Cloud Stream write these headers as an int, a long, or the shortest bytes of a BigInteger. */
+const integerHeader =
+  /^((kafka_|kafka_dlt-|x-)original-(partition|offset|timestamp)|retry_topic-(attempts|\w+-timestamp)|kafka_deliveryAttempt)$/;
+/** Keeps a byte order mark, so that encoding the text again gives the same bytes. */
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+const hexDigits = new TextEncoder().encode('0123456789abcdef');
+
+/** Converts bytes to text for a person. `auto` guesses a number or a UUID only if the bytes are not readable text. */
+export function showBytes(bytes: Uint8Array, format: ByteFormat = 'auto'): ShownBytes {
+  if (format === 'hex') return { text: toHex(bytes) };
+  if (format === 'auto' || format === 'text') {
+    const guess = format === 'auto' ? guessFormat(bytes) : undefined;
+    if (guess !== undefined) return { ...showBytes(bytes, guess), guess: byteFormats[guess] };
+    const text = decodeUtf8(bytes);
+    if (text !== undefined && (format === 'text' || !text.includes('\0'))) return { text: escapeControls(text) };
+    return { text: toHex(bytes), problem: format === 'text' ? 'These bytes are not UTF-8.' : undefined };
+  }
+  if (format === 'uuid' && bytes.length === 36) return showBytes(bytes, 'text'); // Kafka's UUIDSerializer writes text
+  if (bytes.length !== sizes[format])
+    return { text: toHex(bytes), problem: `${byteFormats[format]} needs ${sizes[format]} bytes, not ${bytes.length}.` };
+  if (format === 'uuid') return { text: toHex(bytes, '').replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-') };
+  return { text: String(format === 'double' ? toDouble(bytes) : toInteger(bytes)) };
+}
+
+/** Like {@link showBytes}, but knows the binary headers of Spring's dead letters. */
+export function showHeader(name: string, bytes: Uint8Array): ShownBytes {
+  const integer = integerInHeader(name, bytes);
+  return integer === undefined ? showBytes(bytes) : { text: String(integer) };
+}
+
+/** The number in a binary header of Spring. Undefined for other headers, and if another program has written digits into it. */
+export function integerInHeader(name: string, bytes: Uint8Array): bigint | undefined {
+  const isInteger = integerHeader.test(name) && bytes.length <= 8 && !/^\d*$/.test(String.fromCharCode(...bytes));
+  return isInteger ? toInteger(bytes) : undefined;
+}
+
+function guessFormat(bytes: Uint8Array): keyof typeof sizes | undefined {
+  if (![4, 8, 16].includes(bytes.length) || readableText(bytes) !== undefined) return undefined;
+  // The version and the variant of RFC 9562
+  if (bytes.length === 16) return /^.{12}[1-8].{3}[89ab]/.test(toHex(bytes, '')) ? 'uuid' : undefined;
+  if (bytes.length === 4) return 'integer';
+  // The bytes of an everyday Double are a Long above 4e18, which counters, times and most ids do not reach.
+  const magnitude = Math.abs(toDouble(bytes));
+  return magnitude >= 1e-9 && magnitude <= 1e15 ? 'double' : 'long';
+}
+
+/** Reads a signed big-endian integer of at least one byte. */
+function toInteger(bytes: Uint8Array): bigint {
+  return BigInt.asIntN(bytes.length * 8, BigInt(`0x${toHex(bytes, '')}`));
+}
+
+function toDouble(bytes: Uint8Array): number {
+  return new DataView(bytes.buffer, bytes.byteOffset).getFloat64(0);
+}
+
+/** Escapes control characters other than tabs and line breaks, for example as `\u001b`. */
+export function escapeControls(text: string): string {
+  return text.replace(controlCharacters, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
+}
+
+/** Returns undefined if the bytes are not UTF-8, or have control characters other than tabs and line breaks. */
+export function readableText(bytes: Uint8Array): string | undefined {
+  const text = decodeUtf8(bytes);
+  return text?.search(controlCharacters) === -1 ? text : undefined;
+}
+
+/** Returns undefined if the bytes are not UTF-8. */
+export function decodeUtf8(bytes: Uint8Array): string | undefined {
+  try {
+    return decoder.decode(bytes);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Formats bytes as pairs of hexadecimal digits, such as `00 ff 1c`. */
+export function toHex(bytes: Uint8Array, separator: ' ' | '' = ' '): string {
+  // Joining a million strings would block the page.
+  const step = 2 + separator.length;
+  const text = new Uint8Array(bytes.length * step).fill(0x20);
+  for (let index = 0; index < bytes.length; index++) {
+    text[index * step] = hexDigits[bytes[index]! >> 4]!;
+    text[index * step + 1] = hexDigits[bytes[index]! & 15]!;
+  }
+  return decoder.decode(text).trimEnd();
+}
