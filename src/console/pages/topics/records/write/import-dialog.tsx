@@ -1,5 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 import { formatBytes } from '#notation';
 import { useLoad } from '../../../../api.ts';
 import { Choice } from '../../../../components/choice.tsx';
@@ -27,17 +27,13 @@ export function ImportDialog({ topic, children, onSent, onClose }: ImportDialogP
   const input = useMemo(() => file ?? new Blob([text]), [file, text]);
   const { data: found, error, isLoading } = useLoad((signal) => checkImport(input, topic, signal), [input]);
   const keepsPartition = keeps.keepsPartition ?? found?.isResend ?? false;
-  const writer = useRef<{ key: unknown[]; writer: RecordWriter }>(undefined);
+  // After an error, the same writer continues with the records that are still missing.
+  const writer = useMemo(() => new RecordWriter(readImport(input, { topic, ...keeps, keepsPartition })), [input, keeps, keepsPartition]);
   const closing = useMemo(() => new AbortController(), []);
   useEffect(() => () => closing.abort(), [closing]);
   const submit = async () => {
-    const key = [input, keeps];
-    // After an error, the records that are still missing are written.
-    if (writer.current?.key.every((part, index) => part === key[index]) !== true)
-      writer.current = { key, writer: new RecordWriter(readImport(input, { topic, ...keeps, keepsPartition })) };
-    const current = writer.current.writer;
-    await current.run({ signal: closing.signal, onProgress: setWritten });
-    notify(`Wrote ${formatCountOf(current.written, 'record')} to ${topic}.`);
+    await writer.run({ signal: closing.signal, onProgress: setWritten });
+    notify(`Wrote ${formatCountOf(writer.written, 'record')} to ${topic}.`);
     onSent();
   };
   const isEmpty = input.size === 0;

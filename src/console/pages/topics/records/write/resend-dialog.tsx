@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { useMemo, useRef, useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { formatBytes, keptPartition, originOfDeadLetter } from '#notation';
 import { Choice } from '../../../../components/choice.tsx';
 import { Dialog } from '../../../../components/dialog.tsx';
@@ -29,11 +29,10 @@ export default function ResendDialog({ records, onSent, onClose }: ResendDialogP
   const partitions = usePartitionCount(topic);
   const plan = useMemo(() => planResend(records, topic, partitions, keeps), [records, topic, partitions, keeps]);
   const kept = plan.every(({ partition }) => partition !== undefined) ? new Set(plan.map(({ partition }) => partition)) : undefined;
-  const writer = useRef<{ plan: typeof plan; writer: RecordWriter }>(undefined);
+  // After an error, the same writer continues with the records that are still missing.
+  const writer = useMemo(() => new RecordWriter(plan), [plan]);
   const submit = async () => {
-    // After an error, the records that are still missing are written.
-    if (writer.current?.plan !== plan) writer.current = { plan, writer: new RecordWriter(plan) };
-    await writer.current.writer.run();
+    await writer.run();
     notify(`Wrote ${formatCountOf(plan.length, 'record')}.`);
     onSent();
   };

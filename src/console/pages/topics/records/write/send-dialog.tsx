@@ -1,5 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
-import { useRef, useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { keptPartition, originOfDeadLetter } from '#notation';
 import { api, useLoad } from '../../../../api.ts';
 import { Dialog } from '../../../../components/dialog.tsx';
@@ -12,7 +12,7 @@ import { usePartsWithSchema } from '../../topic-schemas.tsx';
 import type { ShownRecord } from '../shown-record.ts';
 import { toBytes } from './edited-bytes.ts';
 import { ImportDialog } from './import-dialog.tsx';
-import { type DecodedValue, draftOf, findErrors, newDraft, type RecordDraft, recordsOf } from './record-draft.ts';
+import { type DecodedValue, draftOf, findErrors, newDraft, recordsOf } from './record-draft.ts';
 import { RecordForm } from './record-form.tsx';
 import { RecordWriter } from './record-writer.ts';
 import { SchemaRecordDialog } from './schema-record-dialog.tsx';
@@ -82,20 +82,18 @@ function RecordDialog({
   const [draft, setDraft] = useState(() =>
     original === undefined ? newDraft(topic) : draftOf(original, originOfDeadLetter(original.headers)?.topic ?? topic, decoded),
   );
-  const writer = useRef<{ draft: RecordDraft; writer: RecordWriter }>(undefined);
   const errors = findErrors(draft);
   const partitions = usePartitionCount(draft.topic);
   const kept = original && !errors['key'] ? keptPartition(original, { ...draft, key: toBytes(draft.key) }, partitions) : undefined;
+  // After an error, the same writer continues with the records that are still missing.
+  const writer = useMemo(() => new RecordWriter(recordsOf(draft, kept)), [draft, kept]);
   const submit = async () => {
-    // After an error, the records that are still missing are written.
-    if (writer.current?.draft !== draft) writer.current = { draft, writer: new RecordWriter(recordsOf(draft, kept)) };
-    const current = writer.current.writer;
-    await current.run();
-    const { topic, partition, offset } = current.last!;
+    await writer.run();
+    const { topic, partition, offset } = writer.last!;
     notify(
-      current.written === 1
+      writer.written === 1
         ? `Wrote the record to ${topic}, partition ${partition}, offset ${offset}.`
-        : `Wrote ${formatCountOf(current.written, 'record')} to ${topic}.`,
+        : `Wrote ${formatCountOf(writer.written, 'record')} to ${topic}.`,
     );
     onSent();
   };
