@@ -12,13 +12,11 @@ export class BrokerHandle {
 
   readonly id: number;
   readonly #broker: EmbeddedBroker;
+  /** Called when connections between brokers are cut or restored. */
   readonly #onNetworkChange: () => void;
   readonly #cluster: DirectCluster;
 
-  /**
-   * @param onNetworkChange called when connections between brokers are cut or restored
-   * @internal
-   */
+  /** @internal */
   constructor(broker: EmbeddedBroker, cluster: DirectCluster, onNetworkChange: () => void) {
     this.id = broker.id;
     this.#broker = broker;

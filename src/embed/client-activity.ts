@@ -1,9 +1,7 @@
 import type { InterceptedRequest, Outcome } from '#broker';
 import { nameOf } from '#client';
 import { BoundedMap, type Clock, getOrInsert } from '#platform';
-import type { ResponseOf } from '#protocol';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
-import type { ListOffsetsRequest, listOffsets } from '#protocol/apis/list-offsets.ts';
 import type { ClientConnection } from '#transport';
 
 /** How long a client may take to connect again after a fault. It is the longest default backoff of librdkafka. */
@@ -48,6 +46,9 @@ interface Member {
   /** An early fetch of its current assignment. */
   fetchingSince?: Moment;
 }
+
+/** A ListOffsets request, or its response. */
+type Lookup = { topics: { name: string; partitions: { partitionIndex: number; errorCode?: string }[] }[] };
 
 /** The fields that the requests and responses of all group protocols share, or lack. */
 interface GroupMessage {
@@ -94,7 +95,7 @@ export class ClientActivity {
     if (recordApis.has(api)) for (const topic of topics) client.topics.add(topic);
     if (api === 'CreateTopics') for (const topic of topics) getOrInsert(this.#topicsCreatedAt, topic, () => this.#now);
     if (api === 'Fetch') this.#noteFetch(client, received.request as unknown as FetchRequest);
-    if (api === 'ListOffsets') this.#noteLookup(client, received.request as unknown as ListOffsetsRequest);
+    if (api === 'ListOffsets') this.#noteLookup(client, received.request as unknown as Lookup);
     const request = memberApis.test(api) ? (received.request as GroupMessage) : undefined;
     if (request !== undefined) this.#noteMember(client, api, request);
     const noteResponse = (response: Awaited<Outcome>) => {
@@ -103,7 +104,7 @@ export class ClientActivity {
         this.noteError(`client ${client.clientId} lost its connection during ${api}`);
       }
       if (typeof response !== 'object') return;
-      if (api === 'ListOffsets') this.#noteLookup(client, response as ResponseOf<typeof listOffsets>);
+      if (api === 'ListOffsets') this.#noteLookup(client, response as Lookup);
       if (request !== undefined) this.#noteMember(client, api, request, response as GroupMessage);
     };
     if (outcome instanceof Promise) outcome.then(noteResponse, () => {});
@@ -239,13 +240,10 @@ export class ClientActivity {
     for (const partition of session) fetchedAt.set(partition, this.#now);
   }
 
-  /** Called for a ListOffsets request, and again with its response. */
-  #noteLookup({ clientId }: Client, { topics }: ListOffsetsRequest | ResponseOf<typeof listOffsets>): void {
+  #noteLookup({ clientId }: Client, { topics }: Lookup): void {
     for (const { name: topic, partitions } of topics)
-      for (const each of partitions) {
-        const state = 'errorCode' in each && each.errorCode === 'NONE' ? this.#tick() : 'pending';
-        this.#lookups.set(`${clientId} ${nameOf({ topic, partition: each.partitionIndex })}`, state);
-      }
+      for (const { partitionIndex: partition, errorCode } of partitions)
+        this.#lookups.set(`${clientId} ${nameOf({ topic, partition })}`, errorCode === 'NONE' ? this.#tick() : 'pending');
   }
 
   /** Called for a request of a member, and again with its response. */

@@ -22,22 +22,18 @@ export function checkMethods<Class extends object>(
   clusterOf: (instance: Class) => { checkOpen(method: string): void },
 ): void {
   const methods = prototype as Record<string, (this: Class, ...args: unknown[]) => unknown>;
-  for (const [name, parameters] of Object.entries<Parameters>(immediate)) {
+  for (const [name, parameters] of Object.entries<Parameters>({ ...immediate, ...waiting })) {
     const method = methods[name]!;
-    methods[name] = function (...args) {
-      clusterOf(this).checkOpen(name);
-      checkArguments(name, parameters, args);
-      return method.apply(this, args);
-    };
-  }
-  for (const [name, parameters] of Object.entries<Parameters>(waiting)) {
-    const method = methods[name]!;
-    methods[name] = async function (...args) {
+    function checked(this: Class, ...args: unknown[]) {
       if (name !== 'close') clusterOf(this).checkOpen(name);
       checkArguments(name, parameters, args);
-      rejectFatalFakeTimers();
-      return await method.apply(this, args);
-    };
+      if (name in waiting) rejectFatalFakeTimers();
+      return method.apply(this, args);
+    }
+    async function rejecting(this: Class, ...args: unknown[]) {
+      return await checked.apply(this, args);
+    }
+    methods[name] = name in waiting ? rejecting : checked;
   }
 }
 
