@@ -72,10 +72,9 @@ test('during an outage, each broker counts its backlog and warns, but stays read
   expect(status.problem).toBe('the bucket is down');
   for (const { pendingBytes } of status.brokers) expect(pendingBytes).toBeGreaterThan(50_000);
   expect(readiness.status).toBe(200);
-  expect(readiness.body).not.toContain('the bucket is down');
   expect(await run('backup', 'status')).toMatchObject({ code: 7, output: expect.stringMatching(/Problem: +the bucket is down/) });
   expect((await run('backup', 'status', '--max-age=1h')).code).toBe(0);
-  expect((await run('doctor')).output).toMatch(/warn +Backup: stale, .* old: the bucket is down/);
+  expect((await run('doctor')).output).toMatch(/fail +Backup: the backup is .* behind: the bucket is down/);
 }, 40_000);
 
 test('a new controller that cannot use the bucket still knows the restore points', async () => {

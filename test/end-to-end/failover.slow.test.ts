@@ -31,13 +31,7 @@ async function doctorProblems(address: string): Promise<string[]> {
   program.endInput();
   expect(await program.ended, program.errors).toBe(1);
   const { findings } = JSON.parse(program.output) as { findings: { what: string; level: string; seen: string }[] };
-  const wrong = findings.filter(({ level, what }) => level !== 'ok' && !what.startsWith('Disk'));
-  return wrong.map(({ what, level, seen }) =>
-    `${level} ${what.startsWith('Broker') ? what : `${what}: ${seen}`}`.replace(
-      /(voter \d) (last fetched \d+ s ago|has not fetched from the current leader)/g,
-      '$1 is silent',
-    ),
-  );
+  return findings.filter(({ level }) => level === 'warn' || level === 'fail').map(({ level, seen }) => `${level} ${seen}`);
 }
 
 describe('the HTTP API when one of three brokers is killed', { timeout: 180_000 }, () => {
@@ -245,13 +239,14 @@ describe('the HTTP API when no replica can become the leader', { timeout: 120_00
     expect(
       await eventually(
         () => doctorProblems(cluster.address(4)),
-        (lines) => lines.some((line) => /^warn Voters/.test(line)),
+        (lines) => lines.filter((line) => line.includes('is fenced')).length === 2,
       ),
     ).toEqual([
-      'fail Broker 2',
-      'fail Broker 3',
-      'warn Voters: voter 2 is silent, voter 3 is silent; if one more fails, the majority is lost',
-      'fail Partitions below min.insync.replicas: test-0. Produce requests with acks=all fail',
+      'fail 1 partition has fewer replicas in sync than min.insync.replicas (test-0)',
+      'fail broker 2 is fenced: it has stopped, or is still starting',
+      'fail broker 3 is fenced: it has stopped, or is still starting',
+      'warn 1 partition has out-of-sync replicas (test-0)',
+      'warn the metadata quorum has no spare voter: 3 of its 5 voters are up',
     ]);
     await cluster.startBroker(2);
     const back = await eventually(

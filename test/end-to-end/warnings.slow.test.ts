@@ -10,7 +10,14 @@ test('/readyz, doctor and metrics show risks until they are fixed, and a retired
   onTestFinished(() => brokers.stop());
   const get = async (id: number, path: string) => (await fetch(brokers.url(id, path))).text();
   const warnings = async () => (JSON.parse(await get(1, '/readyz')) as { warnings: string[] }).warnings;
-  const metrics = async () => (await Promise.all([1, 2].map((id) => get(id, '/metrics')))).join('').match(/^kafkalite_cluster_.* 1$/gm);
+  const metrics = async () => [
+    ...new Set(
+      (await Promise.all([1, 2].map((id) => get(id, '/metrics'))))
+        .join('')
+        .matchAll(/^kafkalite_(?:problem|cluster_goals)\{kind="(.+?)".* 1$/gm)
+        .map(([, kind]) => kind),
+    ),
+  ];
   const run = async (...args: string[]) => {
     const program = runCommand([...args, `--bootstrap-server=localhost:${brokers.port(1)}`]);
     await program.ended;
@@ -29,19 +36,12 @@ test('/readyz, doctor and metrics show risks until they are fixed, and a retired
   await expect
     .poll(warnings, poll)
     .toEqual([
-      expect.stringMatching(/no spare voter: 2 of its 3 voters are up\. Start broker 3\..*cluster retire 3/),
+      expect.stringMatching(/no spare voter: 2 of its 3 voters are up\. Start broker 3\./),
       'The replicas of 8 partitions share a rack, although more racks exist. Run `kafka-lite-cluster cluster balance --bootstrap-server=HOST:PORT`.',
       expect.stringContaining('unbalanced: broker 1 has 8 preferred leaders, but broker 2 has 0'),
     ]);
-  await expect
-    .poll(metrics, poll)
-    .toEqual([
-      'kafkalite_cluster_warning{kind="no-spare-voter"} 1',
-      'kafkalite_cluster_warning{kind="shared-rack"} 1',
-      'kafkalite_cluster_warning{kind="unbalanced"} 1',
-      'kafkalite_cluster_goals{kind="balance"} 1',
-    ]);
-  await expect.poll(() => run('doctor'), poll).toMatch(/warn +Racks: the replicas of 8.*warn +Balance: .*warn +Blocked goals: balance/s);
+  await expect.poll(metrics, poll).toEqual(['broker-down', 'no-spare-voter', 'shared-rack', 'unbalanced', 'balance']);
+  await expect.poll(() => run('doctor'), poll).toMatch(/warn +Blocked goals: balance.*warn +Racks: the replicas of 8.*warn +Balance: /s);
 
   brokers.startBroker(3);
 

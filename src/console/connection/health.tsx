@@ -35,8 +35,8 @@ export function isDown(health: Health | undefined, id: number): boolean {
 }
 
 /** Without a controller, leaders and in-sync replicas are stale, and requests for the controller only time out. */
-export function lacksController(health: Health | undefined): boolean {
-  return health?.problems.some(({ kind }) => kind === 'no-controller') ?? false;
+export function useLacksController(): boolean {
+  return useHealth()?.problems.some(({ kind }) => kind === 'no-controller') ?? false;
 }
 
 /** The problems of one level, each with its fix. */

@@ -68,7 +68,7 @@ export interface ClusterFacts {
 
 const withoutController =
   'Until then, no leader is elected, and topics, users and settings cannot change. ' +
-  'Partitions with an in-sync replica on a missing broker accept no writes with acks=all. The state of the partitions is unknown.';
+  'Partitions with an in-sync replica on a missing broker accept no writes with acks=all. The state of partitions and groups is unknown.';
 
 /** Finds the problems of a cluster. Without a controller, the metadata is stale, so only the missing brokers are known. */
 export function judgeCluster({ brokers, noController, voters, partitions, layout, lacksGoals = false }: ClusterFacts): Problem[] {

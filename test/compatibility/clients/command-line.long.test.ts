@@ -194,7 +194,7 @@ describe.runIf(thirdParty.kafkaTools !== undefined).each(clusters)(
       await succeed('config', 'unset', 'topic', 'records', 'retention.ms', 'max.message.bytes');
       expect(await theirs('configs', '--describe', '--entity-type', 'topics', '--entity-name', 'records')).not.toContain('retention.ms');
       const seen = await succeed('doctor');
-      expect(seen).toMatch(cluster.ids.length === 1 ? /^warn {2}Quorum: 1 voter\./m : /^ok {4}Quorum: 3 voters tolerate 1 failure$/m);
+      expect(seen).toMatch(cluster.ids.length === 1 ? /^note {2}Quorum: 1 voter\./m : /^ok {4}Quorum: 3 voters tolerate 1 failure$/m);
       expect(seen).toMatch(/^ok {4}Partitions: \d+, all with a leader and all replicas in sync$/m);
       // Apache Kafka's brokers do not return their time, so `doctor` cannot compare their clocks.
       expect(/^ok {4}Clocks: /m.test(seen)).toBe(cluster instanceof BrokerProcesses);

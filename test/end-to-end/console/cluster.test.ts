@@ -44,7 +44,8 @@ describe.skipIf(!hasChromium)('the page "Cluster" of `up`', { timeout: 120_000 }
     expect(await findAccessibilityProblems(page)).toEqual([]);
     await page.getByRole('button', { name: 'Stop', exact: true }).click();
 
-    await page.getByText('Broker 1 does not respond. This page was loaded from broker 1').waitFor({ timeout });
+    await page.getByText('This page was loaded from broker 1').waitFor({ timeout });
+    await page.getByText('Broker 1 is fenced').waitFor({ timeout });
     await page.getByRole('link', { name: 'Activity' }).click();
     await page
       .getByText(/now leads .* instead of broker 1/)
@@ -56,7 +57,10 @@ describe.skipIf(!hasChromium)('the page "Cluster" of `up`', { timeout: 120_000 }
     await page.getByRole('link', { name: 'Brokers' }).click();
     await page.getByRole('button', { name: 'Recover broker 1' }).click();
     await page.getByRole('row', { name: /^1 Running/ }).waitFor({ timeout });
-    await page.getByText('does not respond').first().waitFor({ state: 'detached', timeout });
+    await page
+      .getByText(/Broker 1 is fenced|was loaded from/)
+      .first()
+      .waitFor({ state: 'detached', timeout });
     isWriting = false;
     await writing;
     const { partitions } = await api.listPartitions({ topic: 'orders' });

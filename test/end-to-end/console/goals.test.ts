@@ -57,7 +57,7 @@ describe.skipIf(!hasChromium)('goals in the console', { timeout: 120_000 }, () =
     const banner = page.getByRole('alert').filter({ hasText: /retired.*continue on/ });
     await banner.getByRole('link', { name: 'broker 1' }).click();
     await page.getByText('Retired, and safe to stop: broker 3.').waitFor();
-    await page.getByRole('list', { name: 'Problems' }).getByText('no spare voter').waitFor();
+    await page.getByRole('region', { name: 'Warnings' }).getByText('no spare voter').waitFor();
     await page.getByRole('button', { name: 'Balance cluster' }).click();
     await dialog.getByRole('button', { name: 'Balance' }).click();
     await dialog.waitFor({ state: 'detached' });

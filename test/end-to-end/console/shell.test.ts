@@ -87,11 +87,10 @@ describe.skipIf(!hasChromium)('the page "Overview"', { timeout: 90_000 }, () => 
   test('it names a broker that is down, and links to the topics that are affected', async () => {
     await cluster.kill(3, 'SIGTERM');
     const page = await browser.open(cluster.url(1, '/console/'));
-    const problems = page.getByRole('region', { name: 'Problems' });
 
-    await problems.getByText('Down: broker 3.').waitFor({ timeout });
+    await page.getByRole('region', { name: 'Failures' }).getByText('Broker 3 is fenced').waitFor({ timeout });
     expect(await findAccessibilityProblems(page)).toEqual([]);
-    await problems.getByRole('link', { name: 'Show the topics' }).click({ timeout });
+    await page.getByRole('region', { name: 'Warnings' }).getByRole('link', { name: 'Show the topics' }).click({ timeout });
 
     await page.getByRole('heading', { name: 'Topics' }).waitFor();
     await page.getByRole('link', { name: 'clicks' }).waitFor();

@@ -9,7 +9,7 @@ test.each([
   { damage: 'range', finding: 'offsets 1 to 1 of orders-0', outcome: { leader: 1, givenUp: false }, changes: ['give up offsets 1 to 1'] },
   {
     damage: 'log',
-    finding: 'without a leader',
+    finding: 'has no leader',
     outcome: { elect: 1, elected: false },
     changes: ['salvage the corrupt log', 'elect broker 1 as the unclean leader'],
   },

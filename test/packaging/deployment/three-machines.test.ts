@@ -36,7 +36,7 @@ Leader 1 in epoch 1; 3 voters, 0 observers; committed up to offset 18
   2     voter   18       0    173 ms ago  wlb8vaZ5RbCZDpr3E1fzIA
   3     voter   18       0    171 ms ago  Ke_qhK-9RL2zh0FYnYolkw
 $ curl -s 10.0.0.1:9092/readyz
-{"status":"ready","broker":1,"clusterId":"7HA0x6Q2LppM43esBLiwQw","trouble":null,"brokersOutOfService":[],"partitionsWithoutLeader":0,"partitionsBelowMinIsr":0,"partitionsUnderReplicated":0,"votes":true,"partitionsNotInSync":0,"warnings":[]}
+{"status":"ready","broker":1,"clusterId":"7HA0x6Q2LppM43esBLiwQw","trouble":null,"brokersOutOfService":[],"partitionsWithoutLeader":0,"partitionsBelowMinIsr":0,"partitionsUnderReplicated":0,"votes":true,"partitionsNotInSync":0,"warnings":[],"health":"ok","problems":[]}
 `;
 
 /** The commands that save a topic to a file and load it into another topic, with their output. */

@@ -6,7 +6,7 @@ import { GoalProgress } from '../../components/goals/goal-progress.tsx';
 import { useGoals } from '../../components/goals/use-goals.ts';
 import { Icon } from '../../components/icon.tsx';
 import { LoadResult } from '../../components/load-result.tsx';
-import { lacksController, Problems, useHealth } from '../../connection/health.tsx';
+import { Problems, useHealth, useLacksController } from '../../connection/health.tsx';
 import { useFeature, useMayChange } from '../../server.ts';
 import { BrokerTable } from './brokers/broker-table.tsx';
 import { BalanceDialog } from './goal-dialogs.tsx';
@@ -19,7 +19,7 @@ const intervalMs = 2_000;
 export function OverviewView(): JSX.Element {
   const hasFaults = useFeature('faults');
   const health = useHealth();
-  const isStale = lacksController(health);
+  const isStale = useLacksController();
   const load = async (signal: AbortSignal) =>
     isStale ? { brokers: (await api.listBrokers({}, { signal })).brokers } : { cluster: await api.getCluster({}, { signal }) };
   const { data, error, reload } = useLoad(load, [isStale], { everyMs: intervalMs });

@@ -6,6 +6,7 @@ import { useLazyRows } from '../../components/lazy-table/use-lazy-rows.ts';
 import { LongName } from '../../components/long-name.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { SearchField } from '../../components/search-field.tsx';
+import { useLacksController } from '../../connection/health.tsx';
 import { formatCount, formatCountOf } from '../../format.ts';
 import { Link, pathOf, useParameter } from '../../router.tsx';
 import { DeadLetterCount } from '../dead-letters/dead-letters-notice.tsx';
@@ -42,9 +43,11 @@ export function GroupList(): JSX.Element {
     everyMs: refreshMs,
   });
   const isFiltered = search !== '' || state !== '' || type !== '';
+  const isPartial = useLacksController();
   return (
     <>
       <PageHeader title="Groups" />
+      {isPartial && <p class="notice">The groups of the missing brokers are unknown.</p>}
       <div class="toolbar">
         <SearchField things="groups" value={search} onChange={setSearch} />
         <Filter label="State" value={state} options={states} onChange={setState} />
@@ -54,7 +57,7 @@ export function GroupList(): JSX.Element {
         </span>
       </div>
       <ErrorNotice error={rows.error} retry={rows.reload} />
-      {rows.total === 0 ? (
+      {rows.total === 0 && !isPartial ? (
         <p class="empty">
           {isFiltered ? 'No group matches the filter.' : 'No groups yet. A group appears here when its first consumer joins.'}
         </p>

@@ -5,7 +5,7 @@ import { ErrorNotice } from '../../components/error-notice.tsx';
 import { FactList } from '../../components/fact-list.tsx';
 import { Icon } from '../../components/icon.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
-import { type Health, isDown, lacksController, Problems, useHealth } from '../../connection/health.tsx';
+import { type Health, isDown, Problems, useHealth, useLacksController } from '../../connection/health.tsx';
 import { formatCount, formatCountOf } from '../../format.ts';
 import { Link, navigate } from '../../router.tsx';
 import { useFeature, useMayChange, useServer } from '../../server.ts';
@@ -27,6 +27,7 @@ export default function OverviewPage(): JSX.Element {
   const hasActivity = useFeature('activity');
   const { data: status, error, reload } = useLoad(readStatus, [], { everyMs: refreshMs });
   const health = useHealth();
+  const lacksController = useLacksController();
   const groups = useGroupsByLag();
   const isDenied = health?.hasNames === false;
   const hasHistory = hasActivity && !isDenied;
@@ -44,7 +45,7 @@ export default function OverviewPage(): JSX.Element {
       <Problems level="warn" />
       {status !== undefined && server !== undefined && health !== undefined && (
         <>
-          <Facts status={status} groups={groups.error ? undefined : groups.data?.total} clusterId={server.clusterId} />
+          <Facts status={status} groups={groups.error || lacksController ? undefined : groups.data?.total} clusterId={server.clusterId} />
           {isDenied && (
             <p class="muted">
               This page shows only the topics and groups that {server.user ?? 'this client'} may describe. Details and charts need DESCRIBE
@@ -56,14 +57,18 @@ export default function OverviewPage(): JSX.Element {
           ) : (
             <>
               {hasHistory && <Throughput />}
-              <div class="overview-columns">
-                {hasHistory ? <BusiestTopics /> : <SampledTopics />}
-                <GroupsBehind groups={groups} />
-              </div>
+              {lacksController ? (
+                <p class="empty">The busiest topics and the lag of groups are unknown, because brokers are missing.</p>
+              ) : (
+                <div class="overview-columns">
+                  {hasHistory ? <BusiestTopics /> : <SampledTopics />}
+                  <GroupsBehind groups={groups} />
+                </div>
+              )}
             </>
           )}
           <Brokers brokers={status.brokers} health={health} />
-          {hasHistory && !lacksController(health) && <BackupCard />}
+          {hasHistory && !lacksController && <BackupCard />}
         </>
       )}
     </>

@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { Plot } from '../../components/plot/lazy-plot.ts';
+import { useHealth } from '../../connection/health.tsx';
 import { formatByteRate, formatRate } from '../../format.ts';
 import { totalOf } from '../../history/history.ts';
 import { useHistory } from '../../history/use-history.ts';
@@ -9,8 +10,12 @@ import { Section } from './section.tsx';
 /** Records and bytes per second of the whole cluster in the last hour. */
 export function Throughput(): JSX.Element {
   const { data: history } = useHistory();
+  const isPartial = useHealth()?.problems.some(({ kind }) => kind === 'broker-down');
   return (
-    <Section title="Throughput" action={<Link to="/cluster/activity">Latency and events</Link>}>
+    <Section
+      title={isPartial ? 'Throughput of the brokers that respond' : 'Throughput'}
+      action={<Link to="/cluster/activity">Latency and events</Link>}
+    >
       <div class="overview-columns overview-charts">
         {history !== undefined && (
           <>

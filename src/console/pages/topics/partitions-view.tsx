@@ -5,6 +5,7 @@ import { api, useLoad } from '../../api.ts';
 import { ErrorNotice } from '../../components/error-notice.tsx';
 import { LazyTable } from '../../components/lazy-table/lazy-table.tsx';
 import { rowsOf } from '../../components/lazy-table/use-lazy-rows.ts';
+import { useLacksController } from '../../connection/health.tsx';
 import { formatCount, formatRate } from '../../format.ts';
 import { Rates } from '../../rates.ts';
 import { Link, pathOf } from '../../router.tsx';
@@ -16,6 +17,7 @@ const refreshMs = 2_000;
 
 /** The partitions of a topic with their leaders, replicas, offsets, sizes and rates. */
 export function PartitionsView({ topic }: TopicViewProps): JSX.Element {
+  const isStale = useLacksController();
   const rates = useRef(new Rates()).current;
   const { data, error, reload } = useLoad(
     async (signal) => {
@@ -43,7 +45,8 @@ export function PartitionsView({ topic }: TopicViewProps): JSX.Element {
             {
               title: 'Leader',
               width: 120,
-              render: ({ leader }) => (leader === null ? <span class="badge bad">No leader</span> : `Broker ${leader}`),
+              render: ({ leader }) =>
+                isStale ? 'Unknown' : leader === null ? <span class="badge bad">No leader</span> : `Broker ${leader}`,
             },
             { title: 'Replicas', render: (partition) => <Replicas partition={partition} /> },
             { title: 'Start offset', isNumber: true, width: 120, render: ({ earliestOffset }) => formatCount(earliestOffset) },
@@ -59,6 +62,7 @@ export function PartitionsView({ topic }: TopicViewProps): JSX.Element {
 
 /** The brokers that store a partition, and those that are not in sync. */
 function Replicas({ partition: { replicas, isr } }: { partition: Partition }): JSX.Element {
+  if (useLacksController()) return <>{replicas.join(', ')}</>;
   const missing = replicas.filter((broker) => !isr.includes(broker));
   return (
     <>

@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import { useLacksController } from '../../connection/health.tsx';
 import { formatCountOf } from '../../format.ts';
 
 /** Says that partitions of a topic have no leader, or too few in-sync replicas. */
@@ -9,6 +10,7 @@ export function ProblemBadges({
   readonly partitionsWithoutLeader: number;
   readonly partitionsUnderReplicated: number;
 }): JSX.Element {
+  if (useLacksController()) return <span class="badge">State unknown</span>;
   return (
     <>
       {partitionsWithoutLeader > 0 && (

@@ -1,0 +1,80 @@
+import { expect, test, vi } from 'vitest';
+import type { Problem } from '#metadata';
+import { NetworkError, NodeClock } from '#platform';
+import { KafkaError } from '#protocol';
+import { ClusterHealth, type ClusterHealthOptions } from './cluster-health.ts';
+
+const damage: Problem = { kind: 'damaged-records', broker: 2, text: 'damage' };
+
+/** The verdict of broker 1 in a cluster of two brokers. @param report what broker 2 answers */
+function createHealth(report: () => Promise<Problem[]>, { own = [] as Problem[], controllerId = 1 } = {}) {
+  const clock = new NodeClock();
+  const time = { skippedMs: 0 };
+  const monotonic = clock.monotonic.bind(clock);
+  clock.monotonic = () => monotonic() + time.skippedMs;
+  const brokers = [{ id: 1 }, { id: 2 }];
+  const readReport = vi.fn(report);
+  const health = new ClusterHealth({
+    clock,
+    readReport,
+    hasGroups: () => false,
+    cluster: () => ({ nodeId: 1, metadata: { brokers: { all: () => brokers } } }),
+    status: { findController: () => ({ state: 'found', id: controllerId }) },
+    local: { ofBroker: () => own, ofCluster: (silent: number[]) => silent.map((broker) => ({ kind: 'broker-down', broker })) },
+  } as unknown as ClusterHealthOptions);
+  const read = async (waitMs?: number) => (await health.read(waitMs)).problems;
+  return { read, readReport, brokers, time };
+}
+
+test('a broker reports the problems that only another broker knows', async () => {
+  expect(await createHealth(async () => [damage]).read()).toEqual([damage]);
+});
+
+test.each([
+  { error: new NetworkError('ECONNREFUSED', 'refused'), kind: 'broker-down' },
+  { error: new KafkaError('INVALID_REQUEST', 'an older version has no such report'), kind: 'unknown' },
+])('a broker that gives no report is $kind after $error.name', async ({ error, kind }) => {
+  expect(await createHealth(() => Promise.reject(error)).read()).toMatchObject([{ kind, broker: 2 }]);
+});
+
+test('a probe does not wait for a broker that hangs, and gets its late answer with the next request', async () => {
+  const answer = Promise.withResolvers<Problem[]>();
+  const { read, readReport } = createHealth(() => answer.promise);
+
+  expect(await read(1)).toMatchObject([{ kind: 'unknown', broker: 2 }]);
+  answer.resolve([damage]);
+
+  expect(await read()).toEqual([damage]);
+  expect(readReport).toHaveBeenCalledTimes(1);
+});
+
+test('callers share an answer for one second, unless the broker has restarted', async () => {
+  const { read, readReport, brokers, time } = createHealth(async () => []);
+
+  await Promise.all(Array.from({ length: 100 }, () => read()));
+  expect(readReport).toHaveBeenCalledTimes(1);
+  time.skippedMs += 1_000;
+  await read();
+  expect(readReport).toHaveBeenCalledTimes(2);
+  brokers[1] = { ...brokers[1]! };
+  await read();
+  expect(readReport).toHaveBeenCalledTimes(3);
+});
+
+test('an old answer does not stand in for one that is missing', async () => {
+  const { read, readReport, time } = createHealth(async () => []);
+  await read();
+  readReport.mockReturnValue(new Promise(() => {}));
+
+  time.skippedMs += 600_000;
+
+  expect(await read(1)).toMatchObject([{ kind: 'unknown', broker: 2 }]);
+});
+
+test('the controller describes a problem that several brokers report', async () => {
+  const stale = (text: string): Problem[] => [{ kind: 'backup-stale', text }];
+
+  expect(await createHealth(async () => stale('the bucket is down'), { own: stale('behind'), controllerId: 2 }).read()).toEqual(
+    stale('the bucket is down'),
+  );
+});
