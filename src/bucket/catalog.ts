@@ -1,5 +1,4 @@
-import type { Steps } from '#platform';
-import { firstIndexWhere } from '#storage';
+import { firstIndexWhere, type Steps } from '#platform';
 import type { Entry, EntryHead, Extent, LogHeader, LogRange, PointReference } from './format.ts';
 import { folders } from './names.ts';
 

@@ -28,6 +28,7 @@ export { ClusterClock } from './embedded/cluster-clock.ts';
 export { LocalNetwork } from './embedded/local-network.ts';
 export { EmbeddedProcess, type EmbeddedProcessOptions } from './embedded/process.ts';
 export { ProcessNetwork, ReservedPort } from './embedded/process-network.ts';
+export { firstIndexWhere } from './first-index.ts';
 export { getOrInsert } from './get-or-insert.ts';
 export type { HostLookup } from './host-lookups.ts';
 export { IdMap, IdSet, idKey, maxHashedLength } from './id-map.ts';

@@ -22,7 +22,6 @@ export {
   OffsetGapError,
   PartitionNameError,
 } from './format/errors.ts';
-export { firstIndexWhere } from './format/first-index.ts';
 export { defaultLogConfig, type LogConfig } from './format/log-config.ts';
 export { checkMetaProperties, type MetaProperties, readMetaProperties, writeMetaProperties } from './format/meta-properties.ts';
 export { ownFiles } from './format/own-files.ts';

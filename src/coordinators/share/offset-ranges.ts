@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { firstIndexWhere } from '#platform';
 
 /**
  * A list of adjacent offset ranges, in order. Ranges are split where a change starts or ends, and merged when they become equal, so the list
@@ -92,12 +93,6 @@ export class OffsetRanges<Range extends { readonly firstOffset: bigint; readonly
 
   /** Returns the index of the first range that ends at or after this offset. */
   #indexOf(offset: bigint): number {
-    let [low, high] = [0, this.#ranges.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (this.#ranges[middle]!.lastOffset < offset) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return firstIndexWhere(this.#ranges.length, (index) => this.#ranges[index]!.lastOffset >= offset);
   }
 }

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import Type from 'typebox';
-import type { Clock } from '#platform';
+import { type Clock, firstIndexWhere } from '#platform';
 import { HttpProblem } from '../errors/problem.ts';
 import { pathPrefixOf } from '../request/reverse-proxy.ts';
 import { nullable, text } from './schemas.ts';
@@ -91,13 +91,7 @@ export function matchRank(name: string, text: string): number {
 
 /** Finds the index at which an entry keeps the list sorted. */
 function findPlace(sorted: readonly Position[], entry: Position, compare: (a: Position, b: Position) => number): number {
-  let [start, end] = [0, sorted.length];
-  while (start < end) {
-    const middle = (start + end) >> 1;
-    if (compare(sorted[middle]!, entry) < 0) start = middle + 1;
-    else end = middle;
-  }
-  return start;
+  return firstIndexWhere(sorted.length, (index) => compare(sorted[index]!, entry) >= 0);
 }
 
 function parsePosition(text: string): Position {

@@ -1,5 +1,5 @@
 /** Spreads bytes by swapping a large replica of a heavy broker for a small one of a light broker. The counts stay as even as they are. */
-import type { Steps } from '#platform';
+import { firstIndexWhere, type Steps } from '#platform';
 import { addedCopies, canMove, type Draft, type DraftBroker, type DraftPartition, lowest } from './draft.ts';
 import { compensate, negligibleBytes, reordering } from './spread-counts.ts';
 
@@ -117,13 +117,7 @@ function* applySwap(draft: Draft, { large, small }: Swap, heavy: DraftBroker, li
 }
 
 function countSmaller(sorted: readonly DraftPartition[], bytes: number): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (sizeOf(sorted[middle]) < bytes) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return firstIndexWhere(sorted.length, (index) => sizeOf(sorted[index]) >= bytes);
 }
 
 function sizeOf(partition: DraftPartition | undefined): number {

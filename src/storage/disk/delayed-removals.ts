@@ -1,5 +1,4 @@
-import { type Clock, type Disk, DiskError, type Timer } from '#platform';
-import { firstIndexWhere } from '../format/first-index.ts';
+import { type Clock, type Disk, DiskError, firstIndexWhere, type Timer } from '#platform';
 
 /** Time until the next attempt to remove a file that another program keeps open. */
 const busyFileDelayMs = 300_000;

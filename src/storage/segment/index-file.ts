@@ -1,6 +1,5 @@
-import { copyToKeep, type Disk, DiskError, type DiskFile } from '#platform';
+import { copyToKeep, type Disk, DiskError, type DiskFile, firstIndexWhere } from '#platform';
 import { crc32c } from '#protocol';
-import { firstIndexWhere } from '../format/first-index.ts';
 
 const maxEntriesPerPage = 512;
 const minEntriesPerPage = 2;

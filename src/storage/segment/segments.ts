@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type Clock, type Disk, DiskError, type DiskFile, type Random } from '#platform';
+import { type Clock, type Disk, DiskError, type DiskFile, firstIndexWhere, type Random } from '#platform';
 import { KafkaError, type RecordBatch } from '#protocol';
 import type { BackgroundWrites } from '../disk/background-writes.ts';
 import type { BlockMemory } from '../disk/block-memory.ts';
@@ -18,7 +18,6 @@ import {
   swapSuffix,
   truncatedSuffix,
 } from '../format/file-names.ts';
-import { firstIndexWhere } from '../format/first-index.ts';
 import { type LogConfig, segmentMsOf } from '../format/log-config.ts';
 import { createPartitionMetadata } from '../format/partition-metadata.ts';
 import { decodeProducerSnapshot, epochOfSnapshot, stampProducerSnapshot } from '../format/producer-snapshot.ts';

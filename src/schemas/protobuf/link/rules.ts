@@ -1,5 +1,5 @@
 /** The rules of protoc that parsing does not need. Clients load our descriptors into Protobuf's libraries, which enforce these rules. */
-import type { Steps } from '#platform';
+import { firstIndexWhere, type Steps } from '#platform';
 import { quote } from '../../json-text/index.ts';
 import { type Definition, type Enum, type Field, type Message, type NumberRange, toCamelCase } from '../definitions.ts';
 
@@ -12,13 +12,8 @@ const sorted = (ranges: readonly NumberRange[]) => ranges.toSorted((a, b) => a.f
 
 /** @param ranges sorted, without overlaps */
 function contains(ranges: readonly NumberRange[], number: number): boolean {
-  let [low, high] = [0, ranges.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (ranges[middle]!.to < number) low = middle + 1;
-    else high = middle;
-  }
-  return low < ranges.length && ranges[low]!.from <= number;
+  const range = ranges[firstIndexWhere(ranges.length, (index) => ranges[index]!.to >= number)];
+  return range !== undefined && range.from <= number;
 }
 
 /** Checks that the ranges do not overlap, and that no member uses a number in them or a reserved name. */

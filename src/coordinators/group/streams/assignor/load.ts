@@ -1,3 +1,5 @@
+import { firstIndexWhere } from '#platform';
+
 /** A member of a streams group, which is one stream thread, and the tasks that it gets. */
 export interface Thread {
   readonly memberId: string;
@@ -49,13 +51,7 @@ export class ProcessesByLoad {
   }
 
   #firstIndexAbove(load: number): number {
-    let [low, high] = [0, this.#processes.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (this.#processes[middle]!.load > load) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    return firstIndexWhere(this.#processes.length, (index) => this.#processes[index]!.load > load);
   }
 }
 
