@@ -30,6 +30,7 @@ export { EmbeddedProcess, type EmbeddedProcessOptions } from './embedded/process
 export { ProcessNetwork, ReservedPort } from './embedded/process-network.ts';
 export { firstIndexWhere } from './first-index.ts';
 export { getOrInsert } from './get-or-insert.ts';
+export { Heap } from './heap.ts';
 export type { HostLookup } from './host-lookups.ts';
 export { IdMap, IdSet, idKey, maxHashedLength } from './id-map.ts';
 export { InFlight } from './in-flight.ts';

@@ -1,9 +1,11 @@
-import { IdMap } from '#platform';
+import { Heap, IdMap } from '#platform';
 
 interface Deadline {
   readonly key: string;
   readonly at: number;
 }
+
+const isEarlier = (a: Deadline, b: Deadline) => a.at < b.at;
 
 /**
  * Priority queue of named deadlines, such as session timeouts. Moving a deadline must be fast, because every heartbeat moves a session
@@ -12,13 +14,13 @@ interface Deadline {
  */
 export class Deadlines {
   readonly #byKey = new IdMap<string, Deadline>();
-  #heap: Deadline[] = [];
+  #heap = new Heap(isEarlier);
 
   set(key: string, at: number): void {
     const entry = { key, at };
     this.#byKey.set(key, entry);
-    if (this.#heap.length > 64 && this.#heap.length > 4 * this.#byKey.size) this.#rebuild();
-    else this.#push(entry);
+    if (this.#heap.size > 64 && this.#heap.size > 4 * this.#byKey.size) this.#rebuild();
+    else this.#heap.push(entry);
   }
 
   cancel(key: string): void {
@@ -31,53 +33,25 @@ export class Deadlines {
 
   get next(): number | undefined {
     this.#skipStale();
-    return this.#heap[0]?.at;
+    return this.#heap.peek()?.at;
   }
 
   /** Removes one expired deadline and returns its name. Undefined if no deadline has expired. */
   takeExpired(now: number): string | undefined {
     this.#skipStale();
-    const first = this.#heap[0];
+    const first = this.#heap.peek();
     if (first === undefined || first.at > now) return undefined;
-    this.#pop();
+    this.#heap.pop();
     this.#byKey.delete(first.key);
     return first.key;
   }
 
   #skipStale(): void {
-    while (this.#heap.length > 0 && this.#byKey.get(this.#heap[0]!.key) !== this.#heap[0]) this.#pop();
+    while (this.#heap.size > 0 && this.#byKey.get(this.#heap.peek()!.key) !== this.#heap.peek()) this.#heap.pop();
   }
 
   #rebuild(): void {
-    this.#heap = [...this.#byKey.values()].sort((a, b) => a.at - b.at);
-  }
-
-  #push(entry: Deadline): void {
-    const heap = this.#heap;
-    let index = heap.length;
-    heap.push(entry);
-    while (index > 0) {
-      const parent = (index - 1) >> 1;
-      if (heap[parent]!.at <= entry.at) break;
-      heap[index] = heap[parent]!;
-      index = parent;
-    }
-    heap[index] = entry;
-  }
-
-  #pop(): void {
-    const heap = this.#heap;
-    const last = heap.pop()!;
-    if (heap.length === 0) return;
-    let index = 0;
-    for (;;) {
-      let child = 2 * index + 1;
-      if (child >= heap.length) break;
-      if (child + 1 < heap.length && heap[child + 1]!.at < heap[child]!.at) child++;
-      if (heap[child]!.at >= last.at) break;
-      heap[index] = heap[child]!;
-      index = child;
-    }
-    heap[index] = last;
+    this.#heap = new Heap(isEarlier);
+    for (const entry of [...this.#byKey.values()].sort((a, b) => a.at - b.at)) this.#heap.push(entry);
   }
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
+import { Heap } from '../heap.ts';
 import { setImmediate } from '../node/tricks/real-timers.ts';
-import { type EventOwner, EventQueue, type SimulatedEvent } from './events.ts';
+import { type EventOwner, runsBefore, type SimulatedEvent } from './events.ts';
 
 /** Reason why {@link EventScheduler.run} has ended: `forMs` has passed, `until` returned true, or no events were left. */
 export type RunOutcome = 'time' | 'until' | 'idle';
@@ -22,7 +23,7 @@ const maxCancelledEvents = 4096;
  * skipped. All promises settle before the next event runs, so a run is reproducible.
  */
 export class EventScheduler {
-  readonly #queue = new EventQueue();
+  readonly #queue = new Heap(runsBefore);
   #now = 0;
   #sequence = 0;
   #cancelled = 0;
