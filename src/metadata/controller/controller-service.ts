@@ -1,6 +1,6 @@
 import { AssertionError } from 'node:assert/strict';
 import { backoffMs, backoffs, type Clock, finishSteps, type Logger, type MaybeSteps, type Random, type Steps, sleep } from '#platform';
-import { type Api, KafkaError, type RequestOf, type ResponseInput } from '#protocol';
+import { type Api, KafkaError, maxOffset, type RequestOf, type ResponseInput } from '#protocol';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { EffectiveConfigs } from '../configs/effective-configs.ts';
 import { readGoals } from '../configs/goals.ts';
@@ -528,7 +528,7 @@ function* prepareChange<R>(controller: Controller, act: (controller: Controller)
  */
 function findLastChange(names: readonly string[], { lastChanges, startOffset }: ActiveController): bigint | undefined {
   if (names.length === 0) return undefined;
-  return names.reduce((last, name) => maxBigint(last, lastChanges.get(name) ?? startOffset), startOffset);
+  return names.reduce((last, name) => maxOffset(last, lastChanges.get(name) ?? startOffset), startOffset);
 }
 
 /**
@@ -545,10 +545,6 @@ function rejectContradictions<T>(step: () => T): T {
       cause: error,
     });
   }
-}
-
-function maxBigint(a: bigint, b: bigint): bigint {
-  return a > b ? a : b;
 }
 
 /** Limits the timeout of a request. 0 means the default, because clients that send 0 still need to know whether the change took effect. */

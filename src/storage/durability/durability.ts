@@ -17,7 +17,9 @@
  *
  * Replication and Raft see {@link Durability.flushedOffset}. That is `durableOffset`, except with flush.mode=os, which waives the invariant.
  */
+
 import assert from 'node:assert/strict';
+import { maxOffset, minOffset } from '#protocol';
 
 /** With more busy logs than this, an append must be larger to skip the journal, because each log needs its own fsync. */
 const maxLogsWithSmallFsyncs = 16;
@@ -136,7 +138,7 @@ export class Durability {
 
   /** The journal has fsynced all records below `offset` that it had taken. */
   journaled(offset: bigint): void {
-    this.#journaledOffset = max(this.#journaledOffset, offset);
+    this.#journaledOffset = maxOffset(this.#journaledOffset, offset);
     this.#advance();
   }
 
@@ -152,7 +154,7 @@ export class Durability {
 
   /** The log's own files are fsynced. @param isTruncating whether a truncation is still not durable, because it has started later */
   synced(isTruncating: boolean): void {
-    this.#syncedOffset = max(this.#syncedOffset, this.#syncingOffset);
+    this.#syncedOffset = maxOffset(this.#syncedOffset, this.#syncingOffset);
     this.#isDirectoryDurable ||= this.#syncedOffset > 0n;
     this.#isTruncating = isTruncating;
     if (!this.#needsRecoveryPoint) this.#advance();
@@ -166,11 +168,11 @@ export class Durability {
   /** The log was truncated, or emptied and started at a higher offset. The records that follow are new, whatever their offsets are. */
   truncated(logEndOffset: bigint): void {
     this.#logEndOffset = logEndOffset;
-    this.#syncedOffset = min(this.#syncedOffset, logEndOffset);
-    this.#durableOffset = min(this.#durableOffset, logEndOffset);
-    this.#syncingOffset = min(this.#syncingOffset, logEndOffset);
-    this.#journaledOffset = min(this.#journaledOffset, logEndOffset);
-    this.#deferredOffset = min(this.#deferredOffset, logEndOffset);
+    this.#syncedOffset = minOffset(this.#syncedOffset, logEndOffset);
+    this.#durableOffset = minOffset(this.#durableOffset, logEndOffset);
+    this.#syncingOffset = minOffset(this.#syncingOffset, logEndOffset);
+    this.#journaledOffset = minOffset(this.#journaledOffset, logEndOffset);
+    this.#deferredOffset = minOffset(this.#deferredOffset, logEndOffset);
     this.#hole = { from: this.#syncedOffset, to: logEndOffset };
     this.#isTruncating = true;
     this.#assertOrder();
@@ -178,8 +180,8 @@ export class Durability {
 
   /** Applies the two rules at the top of this file. */
   #advance(): void {
-    const journaled = this.#hasHole() ? min(this.#journaledOffset, this.#hole.from) : this.#journaledOffset;
-    this.#durableOffset = max(this.#durableOffset, max(this.#syncedOffset, journaled));
+    const journaled = this.#hasHole() ? minOffset(this.#journaledOffset, this.#hole.from) : this.#journaledOffset;
+    this.#durableOffset = maxOffset(this.#durableOffset, maxOffset(this.#syncedOffset, journaled));
     this.#assertOrder();
   }
 
@@ -197,12 +199,4 @@ export class Durability {
   #trustsPageCache(): boolean {
     return this.mode === 'os' && this.#deferredOffset <= this.#syncedOffset;
   }
-}
-
-function min(a: bigint, b: bigint): bigint {
-  return a < b ? a : b;
-}
-
-function max(a: bigint, b: bigint): bigint {
-  return a > b ? a : b;
 }
