@@ -25,7 +25,7 @@ export {
   valuesAt,
 } from './json-text.ts';
 export { keptPartition } from './kept-partition.ts';
-export { ascending, chunksOf, formatBrokerIds, rotate, splitList } from './lists.ts';
+export { ascending, chunksOf, formatBrokerIds, isSameList, rotate, splitList } from './lists.ts';
 export { type PositionSpec, parsePosition, positionSyntax } from './position.ts';
 export { parseProperties, parsePropertyValue } from './properties.ts';
 export {

@@ -25,3 +25,8 @@ export function chunksOf<Element>(list: readonly Element[], size: number): Eleme
 export function rotate<Element>(list: readonly Element[], first: number): Element[] {
   return [...list.slice(first), ...list.slice(0, first)];
 }
+
+/** Whether two lists have identical elements in the same order. */
+export function isSameList<Element>(a: readonly Element[], b: readonly Element[]): boolean {
+  return a.length === b.length && a.every((value, index) => value === b[index]);
+}

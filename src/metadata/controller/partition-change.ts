@@ -1,3 +1,4 @@
+import { isSameList } from '#notation';
 import type { PartitionChangeRecord } from '#protocol/stored/metadata-log.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { EffectiveConfigs } from '../configs/effective-configs.ts';
@@ -308,7 +309,7 @@ function directoryOfReplica({ replicas, directories }: Pick<PartitionImage, 'rep
 }
 
 function listIfChanged<T>(before: readonly T[], after: readonly T[]): T[] | null {
-  return before.length === after.length && before.every((value, index) => value === after[index]) ? null : [...after];
+  return isSameList(before, after) ? null : [...after];
 }
 
 /** Creates a partition change record. Omitted fields do not change. */

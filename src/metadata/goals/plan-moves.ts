@@ -1,4 +1,5 @@
 /** The planner: a pure function from a layout to the moves that reach the goals. docs/internals/planner.md describes the algorithm. */
+import { isSameList } from '#notation';
 import type { Steps } from '#platform';
 import { Draft, type DraftBroker, type DraftPartition, hasRackMate, lowest } from './draft.ts';
 import { type Balancing, hasRoom, type Layout, type Move, type PartitionLayout } from './layout.ts';
@@ -112,8 +113,4 @@ function countRackMates(replicas: readonly DraftBroker[]): number {
 
 function hasLostLeader({ replicas, layout }: DraftPartition): boolean {
   return !replicas.some((broker) => broker.id === layout.replicas[0]);
-}
-
-function isSameList(a: readonly number[], b: readonly number[]): boolean {
-  return a.length === b.length && a.every((id, index) => id === b[index]);
 }

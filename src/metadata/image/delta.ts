@@ -1,4 +1,4 @@
-import { ascending } from '#notation';
+import { ascending, isSameList } from '#notation';
 import { IdMap, type Steps } from '#platform';
 import type { BrokerImage, ConfigResource, MetadataImage, PartitionImage, TopicImage } from './image.ts';
 
@@ -137,10 +137,6 @@ function isSamePartition(a: PartitionImage, b: PartitionImage): boolean {
       isSameList(a.addingReplicas, b.addingReplicas) &&
       isSameList(a.removingReplicas, b.removingReplicas))
   );
-}
-
-function isSameList<T>(a: readonly T[], b: readonly T[]): boolean {
-  return a.length === b.length && a.every((value, index) => value === b[index]);
 }
 
 function isSameMap<V>(a: ReadonlyMap<string, V>, b: ReadonlyMap<string, V>): boolean {

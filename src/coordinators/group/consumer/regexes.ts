@@ -1,4 +1,5 @@
 import { isInternalTopic } from '#metadata';
+import { isSameList } from '#notation';
 import { IdSet } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ModernGroupDraft } from '../modern/draft.ts';
@@ -46,7 +47,7 @@ function updateMatchingTopics(draft: RegexDraft, regularExpression: string): boo
     ?.filter((name) => !isInternalTopic(name) && mayDescribe?.(name) !== false);
   if (matching === undefined) return false;
   const known = group.topicsByRegex.get(regularExpression);
-  if (known !== undefined && known.length === matching.length && known.every((name, index) => name === matching[index])) return true;
+  if (known !== undefined && isSameList(known, matching)) return true;
   draft.writeRecords({
     kind: 'regex',
     key: { groupId, regularExpression },
