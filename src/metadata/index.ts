@@ -101,7 +101,7 @@ export {
   withoutNames,
 } from './health/problem.ts';
 export { findAcls } from './image/acl-filter.ts';
-export { type AccessControlEntry, type AclImage, Acls, aclNameOf } from './image/acls.ts';
+export { type AccessControlEntry, type AclImage, Acls, decodeAcl } from './image/acls.ts';
 export {
   type ClientQuotasImage,
   javaHashOfQuotaEntity,

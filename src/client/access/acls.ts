@@ -1,4 +1,4 @@
-import { aclNameOf } from '#metadata';
+import { decodeAcl } from '#metadata';
 import {
   aclOperationCodes,
   aclPatternTypeCodes,
@@ -74,7 +74,7 @@ export async function findAcls(cluster: Cluster, filters: readonly AclFilter[]):
   for (const filter of filters) {
     const { errorCode, errorMessage, resources } = await cluster.send('anyone', describeAcls, filter);
     throwIfFailed(errorCode, errorMessage);
-    for (const { acls, ...resource } of resources) found.push(...acls.flatMap((acl) => toAcl({ ...resource, ...acl })));
+    for (const { acls, ...resource } of resources) found.push(...acls.flatMap((acl) => decodeAcl({ ...resource, ...acl }) ?? []));
   }
   return withoutDuplicates(found);
 }
@@ -88,29 +88,10 @@ export async function removeAcls(cluster: Cluster, filters: readonly AclFilter[]
       throwIfFailed(errorCode, errorMessage);
       return matchingAcls.flatMap((acl) => {
         throwIfFailed(acl.errorCode, acl.errorMessage);
-        return toAcl(acl);
+        return decodeAcl(acl) ?? [];
       });
     }),
   );
-}
-
-/** Converts an ACL of a response. Returns nothing if it has a code that this version does not know. */
-function toAcl(acl: {
-  resourceType: number;
-  resourceName: string;
-  patternType: number;
-  principal: string;
-  host: string;
-  operation: number;
-  permissionType: number;
-}): Acl[] {
-  const { resourceName, principal, host } = acl;
-  const resourceType = aclNameOf.resourceType(acl.resourceType);
-  const patternType = aclNameOf.patternType(acl.patternType);
-  const operation = aclNameOf.operation(acl.operation);
-  const permission = aclNameOf.permission(acl.permissionType);
-  if (resourceType === undefined || patternType === undefined || operation === undefined || permission === undefined) return [];
-  return [{ resourceType, resourceName, patternType, principal, host, operation, permission }];
 }
 
 function withoutDuplicates(acls: readonly Acl[]): Acl[] {

@@ -50,15 +50,21 @@ export const aclNameOf = {
   permission: namesOfCodes(aclPermissionCodes),
 };
 
-/** Converts a metadata record to an ACL. Returns undefined if a newer version of Kafka wrote it, with a code that this version does not know. */
-export function aclOfRecord(record: AccessControlEntryRecord): AccessControlEntry | undefined {
-  const { id, resourceName, principal, host } = record;
-  const resourceType = aclNameOf.resourceType(record.resourceType);
-  const patternType = aclNameOf.patternType(record.patternType);
-  const operation = aclNameOf.operation(record.operation);
-  const permission = aclNameOf.permission(record.permissionType);
+/** Converts an ACL with Kafka's codes. Returns undefined if a newer version of Kafka wrote it, with a code that this version does not know. */
+export function decodeAcl(acl: ReturnType<typeof encodeAcl>): Omit<AccessControlEntry, 'id'> | undefined {
+  const { resourceName, principal, host } = acl;
+  const resourceType = aclNameOf.resourceType(acl.resourceType);
+  const patternType = aclNameOf.patternType(acl.patternType);
+  const operation = aclNameOf.operation(acl.operation);
+  const permission = aclNameOf.permission(acl.permissionType);
   if (resourceType === undefined || patternType === undefined || operation === undefined || permission === undefined) return undefined;
-  return { id, resourceType, resourceName, patternType, principal, host, operation, permission };
+  return { resourceType, resourceName, patternType, principal, host, operation, permission };
+}
+
+/** Converts a metadata record to an ACL, like {@link decodeAcl}. */
+export function aclOfRecord(record: AccessControlEntryRecord): AccessControlEntry | undefined {
+  const acl = decodeAcl(record);
+  return acl && { id: record.id, ...acl };
 }
 
 /** The fields of an ACL with Kafka's codes, as in a metadata record and a DeleteAcls response. */
