@@ -22,6 +22,7 @@ export {
   maxIndentedDepth,
   membersOf,
   readableJson,
+  tryParseJson,
   valuesAt,
 } from './json-text.ts';
 export { keptPartition } from './kept-partition.ts';

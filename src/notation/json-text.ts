@@ -102,3 +102,12 @@ export function valuesAt(text: string, [step, ...rest]: readonly JsonStep[], sta
   for (const [name, at] of membersOf(text, start)) if (name === step) return valuesAt(text, rest, at);
   return [];
 }
+
+/** Parses JSON like `JSON.parse`, but returns undefined if the text is not JSON. */
+export function tryParseJson(text: string, revive?: (key: string, value: unknown) => unknown): unknown {
+  try {
+    return JSON.parse(text, revive);
+  } catch {
+    return undefined;
+  }
+}

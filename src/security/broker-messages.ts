@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { tryParseJson } from '#notation';
 import type { Address } from '#platform';
 import { brokerMechanism, KafkaError } from '#protocol';
 import type { JoinRequest, JoinResponse } from './certificates/admission.ts';
@@ -100,12 +101,8 @@ export function decodeJoinResponse(bytes: Buffer): JoinResponse {
 }
 
 function parseObject(bytes: Buffer): Record<string, unknown> {
-  try {
-    const parsed: unknown = JSON.parse(bytes.toString());
-    if (typeof parsed === 'object' && parsed !== null) return parsed as Record<string, unknown>;
-  } catch {
-    // Rejected below.
-  }
+  const parsed = tryParseJson(bytes.toString());
+  if (typeof parsed === 'object' && parsed !== null) return parsed as Record<string, unknown>;
   throw invalidMessage();
 }
 

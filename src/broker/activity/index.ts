@@ -1,4 +1,5 @@
 import { emptyImage } from '#metadata';
+import { tryParseJson } from '#notation';
 import { resolveBrokerMemory } from '#platform';
 import { KafkaError } from '#protocol';
 import { type ActivityReports, brokerReport } from '#protocol/extensions/broker-report.ts';
@@ -75,11 +76,7 @@ export function createActivity(
 
 /** @throws KafkaError INVALID_REQUEST */
 function parseQuery(query: Buffer): object {
-  try {
-    const parsed: unknown = JSON.parse(query.toString());
-    if (typeof parsed === 'object' && parsed !== null) return parsed;
-  } catch {
-    // Rejected below.
-  }
+  const parsed = tryParseJson(query.toString());
+  if (typeof parsed === 'object' && parsed !== null) return parsed;
   throw new KafkaError('INVALID_REQUEST', 'the query of a report must be a JSON object');
 }

@@ -1,5 +1,6 @@
 import { Agent, type RequestOptions, request } from 'node:http';
 import { request as requestWithTls, Agent as TlsAgent } from 'node:https';
+import { tryParseJson } from '#notation';
 import { type Address, clientTlsOptions, explainTlsError } from '#platform';
 import type { ClientCredentials } from '#security';
 
@@ -116,9 +117,7 @@ export class BrokerHttp {
 
 function parseBody(status: number, bytes: Buffer): unknown {
   if (bytes.length === 0) return undefined;
-  try {
-    return JSON.parse(bytes.toString('utf8'));
-  } catch {
-    return status < 400 ? undefined : { error: bytes.toString('utf8').trim() };
-  }
+  const text = bytes.toString('utf8');
+  const json = tryParseJson(text);
+  return json === undefined && status >= 400 ? { error: text.trim() } : json;
 }

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { type Isolation, recordJson, recordParts } from '#client';
-import { hasTooManyValues } from '#notation';
+import { findJsonError, hasTooManyValues } from '#notation';
 import { HttpProblem } from '../errors/problem.ts';
 import type { RouteContext } from '../route/context.ts';
 import { createDecoder } from '../schemas/codecs.ts';
@@ -112,15 +112,8 @@ function noRecordError(offset: bigint, reason: string, nextOffset?: bigint): Htt
 function contentTypeOf(value: Buffer): string {
   if (!isUtf8(value)) return 'application/octet-stream';
   const text = value.toString('utf8');
-  if (/^\s*[{[]/.test(text) && !hasTooManyValues(text)) {
-    try {
-      JSON.parse(text);
-      return 'application/json; charset=utf-8';
-    } catch {
-      // The text only looks like JSON.
-    }
-  }
-  return 'text/plain; charset=utf-8';
+  const isJson = /^\s*[{[]/.test(text) && !hasTooManyValues(text) && findJsonError(text) === undefined;
+  return isJson ? 'application/json; charset=utf-8' : 'text/plain; charset=utf-8';
 }
 
 function escapeNonAscii(json: string): string {

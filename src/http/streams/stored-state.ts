@@ -1,5 +1,6 @@
 import { Ajv, type ValidateFunction } from 'ajv';
 import Type from 'typebox';
+import { tryParseJson } from '#notation';
 import type { StreamState } from './stream-state.ts';
 import { streamTopicPattern } from './topic-name.ts';
 
@@ -49,12 +50,8 @@ let validate: ValidateFunction<StoredState> | undefined;
  */
 export function parseStoredState(text: string, batch: { readonly offset: number; readonly end: number }): StoredState | undefined {
   if (text.length > maxLength) return undefined;
-  let state: unknown;
-  try {
-    state = JSON.parse(text);
-  } catch {
-    return undefined;
-  }
+  const state = tryParseJson(text);
+  if (state === undefined) return undefined;
   validate ??= new Ajv({ removeAdditional: true, strict: false, meta: false, validateSchema: false }).compile<StoredState>(schema);
   return validate(state) && hasValidPositions(state, batch) ? state : undefined;
 }

@@ -1,3 +1,4 @@
+import { tryParseJson } from '#notation';
 import { fetchText, isError, Semaphore, type TextRequest, type TextResponse } from '#platform';
 import { truncateText } from '#protocol';
 import { RegistryError } from '../model/errors.ts';
@@ -133,11 +134,7 @@ function decodeUserInfo(text: string): string {
 }
 
 function parseWithoutNulls(text: string): unknown {
-  try {
-    return JSON.parse(text, (_, value: unknown) => value ?? undefined);
-  } catch {
-    return undefined;
-  }
+  return tryParseJson(text, (_, value) => value ?? undefined);
 }
 
 function errorOfResponse(base: string, status: number, json: unknown): RegistryError {

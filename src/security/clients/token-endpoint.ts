@@ -1,3 +1,4 @@
+import { tryParseJson } from '#notation';
 import { type ClientTls, type Clock, fetchText } from '#platform';
 
 const requestTimeoutMs = 10_000;
@@ -57,9 +58,5 @@ export class TokenEndpoint {
 
 /** Parses a JSON object. Returns an empty one for other text, such as the error page of a proxy. */
 function parseObject(text: string): Partial<Record<string, unknown>> {
-  try {
-    return JSON.parse(text) ?? {};
-  } catch {
-    return {};
-  }
+  return tryParseJson(text) ?? {};
 }
