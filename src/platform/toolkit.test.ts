@@ -64,15 +64,16 @@ test.each([
   await expect(world.finish(result)).rejects.toThrow(error);
 });
 
-test('a bounded map evicts the entry that was set or used longest ago', () => {
-  const evicted: string[] = [];
-  const map = new BoundedMap<string, number>(2, (_, key) => evicted.push(key));
+test('a bounded map evicts the entry that was set longest ago', () => {
+  const map = new BoundedMap<string, number>(2);
 
-  map.set('a', 1).set('b', 2).use('a');
-  map.set('c', 3).set('d', 4);
+  map.set('a', 1).set('b', 2).set('a', 3);
+  map.set('c', 4);
 
-  expect(evicted).toEqual(['b', 'a']);
-  expect([...map.keys()]).toEqual(['c', 'd']);
+  expect([...map]).toEqual([
+    ['a', 3],
+    ['c', 4],
+  ]);
 });
 
 test('background logs an error, ignores an abort, and rethrows a failed assertion', async () => {
