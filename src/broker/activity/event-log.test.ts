@@ -7,7 +7,6 @@ const noChanges: MetadataDelta = {
   topics: { created: [], deleted: [], changedPartitions: [] },
   brokers: [],
   configs: [],
-  featuresChanged: false,
 };
 
 function startLog({ isController = false } = {}) {

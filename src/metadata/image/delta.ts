@@ -33,7 +33,6 @@ export interface MetadataDelta {
   };
   readonly brokers: readonly BrokerChange[];
   readonly configs: readonly ConfigChange[];
-  readonly featuresChanged: boolean;
 }
 
 /**
@@ -67,7 +66,7 @@ export function idsInEitherImage(a: ComparedParts, b: ComparedParts): ChangedIds
 }
 
 /** The parts of an image that are compared. The image also has other parts, whose changes no listener needs. */
-type ComparedParts = Pick<MetadataImage, 'topics' | 'brokers' | 'configs' | 'features'>;
+type ComparedParts = Pick<MetadataImage, 'topics' | 'brokers' | 'configs'>;
 
 /** Compares two images. @param touched ids of the topics, brokers and configs to compare */
 export function* compareImages(before: ComparedParts, after: ComparedParts, touched: ChangedIds): Steps<MetadataDelta> {
@@ -93,7 +92,6 @@ export function* compareImages(before: ComparedParts, after: ComparedParts, touc
     configs: [...touched.configs.values()]
       .filter(({ resource, name }) => !isSameMap(before.configs.of(resource, name), after.configs.of(resource, name)))
       .sort((a, b) => ascending(configKey(a.resource, a.name), configKey(b.resource, b.name))),
-    featuresChanged: !isSameMap(before.features, after.features),
   };
 }
 

@@ -50,6 +50,7 @@ export class ClassicGroup implements Group, RebalancingGroup {
   #state: ClassicState = empty;
   /** When the group entered its current state, in milliseconds since 1970. */
   #stateTimestamp: number;
+  /** Topics that the members subscribe to. Undefined if the protocol type is not "consumer", or if a subscription cannot be decoded. */
   #subscribedTopics: ReadonlySet<string> | undefined;
 
   /** @param now wall-clock time */
@@ -61,13 +62,6 @@ export class ClassicGroup implements Group, RebalancingGroup {
 
   get state(): ClassicState {
     return this.#state;
-  }
-
-  /**
-   * Topics that the group's members subscribe to. Undefined if the protocol type is not "consumer", or if a subscription cannot be decoded.
-   */
-  get subscribedTopics(): ReadonlySet<string> | undefined {
-    return this.#subscribedTopics;
   }
 
   get isEmpty(): boolean {
