@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import { finishSteps, SimulatedWorld, silentLogger, simulatedPlatform } from '#platform';
 import { decodeMetadataRecord, type MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import type { CommittedRecords } from '#raft';
 import { encodeRecord } from './image/records.ts';
-import { type CommittedBatch, MetadataLoader, snapshotRecords } from './loader.ts';
+import { MetadataLoader, snapshotRecords } from './loader.ts';
 import { createUuid } from './testing.ts';
 
-function createBatch(baseOffset: number, records: readonly MetadataRecord[]): CommittedBatch {
+function createBatch(baseOffset: number, records: readonly MetadataRecord[]): CommittedRecords {
   return {
     baseOffset: BigInt(baseOffset),
     lastOffset: BigInt(baseOffset + records.length - 1),

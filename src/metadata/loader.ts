@@ -2,29 +2,12 @@ import assert, { AssertionError } from 'node:assert/strict';
 import { type Clock, finishSteps, type Logger, type Steps } from '#platform';
 import { ProtocolError } from '#protocol';
 import { decodeMetadataRecord, type MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import type { CommittedRecords, DeliveredSnapshot } from '#raft';
 import type { MetadataDelta } from './image/delta.ts';
 import { emptyImage, type MetadataImage } from './image/image.ts';
 import { ImageBuilder, type LogPosition, loadSnapshotImage } from './image/image-builder.ts';
 import { metadataVersionFeature, supportedMetadataVersions } from './image/metadata-versions.ts';
 import { encodeRecord, imageToRecords, metadataVersionOf } from './image/records.ts';
-
-/** A committed batch of the metadata log. */
-export interface CommittedBatch {
-  readonly baseOffset: bigint;
-  readonly lastOffset: bigint;
-  readonly leaderEpoch: number;
-  /** When the leader appended the batch, in milliseconds since 1970. */
-  readonly appendTimestamp: number;
-  readonly records: readonly { readonly offset: bigint; readonly value: Buffer }[];
-}
-
-/** A snapshot of the metadata log, which replaces all records before `endOffset`. */
-export interface LoadedSnapshot {
-  readonly endOffset: bigint;
-  readonly leaderEpoch: number;
-  readonly lastContainedLogTimestamp: number;
-  readonly records: readonly Buffer[];
-}
 
 /** Writes snapshots of the metadata log. Implemented by the raft folder. */
 export interface SnapshotWriter {
@@ -72,8 +55,8 @@ export class MetadataLoader {
   #image: MetadataImage = emptyImage;
   /** Records of the open metadata transaction; undefined if none is open. */
   #transaction: MetadataRecord[] | undefined;
-  #prepared: { readonly batch: CommittedBatch; readonly builder: ImageBuilder } | undefined;
-  #preparedSnapshot: { readonly snapshot: LoadedSnapshot; readonly loaded: NewImage } | undefined;
+  #prepared: { readonly batch: CommittedRecords; readonly builder: ImageBuilder } | undefined;
+  #preparedSnapshot: { readonly snapshot: DeliveredSnapshot; readonly loaded: NewImage } | undefined;
   #snapshots: SnapshotWriter | undefined;
   #snapshotRunning = false;
   #bytesSinceSnapshot = 0;
@@ -108,7 +91,7 @@ export class MetadataLoader {
   }
 
   /** Applies the records of a batch, without publishing the new image. {@link handleCommit} or {@link handleSnapshot} must be called next. */
-  *prepareCommit(batch: CommittedBatch): Steps<void> {
+  *prepareCommit(batch: CommittedRecords): Steps<void> {
     assert(
       batch.baseOffset > this.#image.offset,
       `the metadata batch at offset ${batch.baseOffset} was already applied, up to offset ${this.#image.offset}`,
@@ -123,7 +106,7 @@ export class MetadataLoader {
     this.#prepared = { batch, builder };
   }
 
-  handleCommit(batch: CommittedBatch): void {
+  handleCommit(batch: CommittedRecords): void {
     if (this.#prepared?.batch !== batch) finishSteps(this.prepareCommit(batch));
     const { builder } = this.#prepared!;
     this.#prepared = undefined;
@@ -135,7 +118,7 @@ export class MetadataLoader {
   }
 
   /** Creates the metadata image of a snapshot, without publishing the image. Called before {@link handleSnapshot} gets the same snapshot. */
-  *prepareSnapshot(snapshot: LoadedSnapshot): Steps<void> {
+  *prepareSnapshot(snapshot: DeliveredSnapshot): Steps<void> {
     const { endOffset, leaderEpoch, lastContainedLogTimestamp: timestamp, records } = snapshot;
     const position: LogPosition = { offset: endOffset - 1n, leaderEpoch, timestamp };
     assert(
@@ -146,7 +129,7 @@ export class MetadataLoader {
     this.#preparedSnapshot = { snapshot, loaded };
   }
 
-  handleSnapshot(snapshot: LoadedSnapshot): void {
+  handleSnapshot(snapshot: DeliveredSnapshot): void {
     if (this.#preparedSnapshot?.snapshot !== snapshot) finishSteps(this.prepareSnapshot(snapshot));
     const { image, delta } = this.#preparedSnapshot!.loaded;
     checkVersion(image);

@@ -4,7 +4,7 @@
  */
 
 export { ClusterMismatchError } from './cluster-mismatch-error.ts';
-export type { RaftListener } from './commit-feed.ts';
+export type { CommittedRecords, DeliveredSnapshot, RaftListener } from './commit-feed.ts';
 export { listenerName as controllerListenerName } from './control-records.ts';
 export { leaveQuorum } from './leave-quorum.ts';
 export { metadataLogConfig, metadataTopicId, metadataTopicName } from './metadata-log.ts';

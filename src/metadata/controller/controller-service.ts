@@ -2,12 +2,13 @@ import { AssertionError } from 'node:assert/strict';
 import { backoffMs, backoffs, type Clock, finishSteps, type Logger, type MaybeSteps, type Random, type Steps, sleep } from '#platform';
 import { type Api, KafkaError, maxOffset, type RequestOf, type ResponseInput } from '#protocol';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import type { CommittedRecords } from '#raft';
 import type { EffectiveConfigs } from '../configs/effective-configs.ts';
 import { readGoals } from '../configs/goals.ts';
 import type { BrokerImage } from '../image/image.ts';
 import type { ImageBuilder } from '../image/image-builder.ts';
 import { encodeRecord, metadataVersionOf } from '../image/records.ts';
-import type { CommittedBatch, MetadataLoader } from '../loader.ts';
+import type { MetadataLoader } from '../loader.ts';
 import { Controller } from './controller.ts';
 import type { ControllerApi, PartitionQuota } from './controller-api.ts';
 import { PeriodicTasks, type PeriodicTasksOptions } from './periodic-tasks.ts';
@@ -160,7 +161,7 @@ export class ControllerService {
     void active.periodicTasks?.fence(() => active.controller.fenceCrashedBroker(brokerId, brokerEpoch), 'broker process is dead');
   }
 
-  handleCommit(batch: CommittedBatch): void {
+  handleCommit(batch: CommittedRecords): void {
     this.#updateCommittedOffset(batch.lastOffset);
   }
 

@@ -1,7 +1,8 @@
 import { type Clock, type Logger, SeededRandom, SimulatedWorld, silentLogger, simulatedPlatform } from '#platform';
 import { KafkaError } from '#protocol';
+import type { CommittedRecords } from '#raft';
 import { EffectiveConfigs } from '../configs/effective-configs.ts';
-import { type CommittedBatch, MetadataLoader } from '../loader.ts';
+import { MetadataLoader } from '../loader.ts';
 import { brokerHeartbeatApi } from './broker-heartbeat.ts';
 import { ControllerService, type MetadataLog } from './controller-service.ts';
 import { createTopicsApi } from './create-topics.ts';
@@ -11,7 +12,7 @@ import { createRegistration, createTopicRequest } from './testing.ts';
 /** A simulated metadata log without replication. Tests decide when its records are committed. */
 class FakeLog implements MetadataLog {
   readonly clusterId = 'a-cluster';
-  readonly batches: CommittedBatch[] = [];
+  readonly batches: CommittedRecords[] = [];
   leaderEpoch = 1;
   logEndOffset = 0n;
   #committed = 0;
@@ -26,7 +27,7 @@ class FakeLog implements MetadataLog {
   }
 
   /** Commits all appended records. */
-  commit(to: (batch: CommittedBatch) => void): void {
+  commit(to: (batch: CommittedRecords) => void): void {
     while (this.#committed < this.batches.length) to(this.batches[this.#committed++]!);
   }
 
