@@ -1,4 +1,5 @@
 /** Puts the plan for an offline partition into words. Ranges of offsets include both ends. */
+
 import { nameOf } from '#client';
 import {
   type DamagePlan,
@@ -9,11 +10,11 @@ import {
   type LostTail,
   lastEpochOf,
   type OfflinePartition,
-  type OffsetRange,
   type Plan,
   type Replica,
 } from '#client/recover/index.ts';
 import { escapeControlCharacters } from '#platform/control-characters.ts';
+import type { OffsetRange } from '#storage';
 import { formatTable } from '../common/table.ts';
 
 const conditions: Readonly<Record<Replica['state'], string>> = {

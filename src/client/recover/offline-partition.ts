@@ -1,23 +1,7 @@
-/** The offsets from `startOffset` up to `endOffset`, which is exclusive. */
-export interface OffsetRange {
-  readonly startOffset: bigint;
-  readonly endOffset: bigint;
-}
-
-/** The records that a replica has. The fields are those of DescribeReplicas. */
-export interface ReplicaLog {
-  readonly logStartOffset: bigint;
-  readonly logEndOffset: bigint;
-  readonly highWatermark: bigint;
-  readonly epochs: readonly { readonly leaderEpoch: number; readonly endOffset: bigint }[];
-  readonly damagedRanges: readonly OffsetRange[];
-  readonly formerEndOffset: bigint;
-  readonly isFormerEndExact: boolean;
-  readonly openTransactionOffset: bigint;
-}
+import type { LogSummary } from '#storage';
 
 /** A replica whose broker has described its log. `replaced`: the broker has started with another data directory. */
-export interface LiveReplica extends ReplicaLog {
+export interface LiveReplica extends LogSummary {
   readonly broker: number;
   readonly state: 'intact' | 'corrupt' | 'replaced';
   readonly problem: string | null;
@@ -53,6 +37,6 @@ export function isLive(replica: Replica): replica is LiveReplica {
 }
 
 /** The leader epoch of the last record; -1 if the log has none. */
-export function lastEpochOf({ epochs }: ReplicaLog): number {
+export function lastEpochOf({ epochs }: LogSummary): number {
   return epochs.at(-1)?.leaderEpoch ?? -1;
 }

@@ -1,6 +1,8 @@
 /** Decides which replica of an offline partition to elect, and which offsets that loses. Claims only what the known logs prove. */
+
 import { maxOffset, minOffset } from '#protocol';
-import { isLive, type LiveReplica, lastEpochOf, type OfflinePartition, type OffsetRange } from './offline-partition.ts';
+import type { OffsetRange } from '#storage';
+import { isLive, type LiveReplica, lastEpochOf, type OfflinePartition } from './offline-partition.ts';
 
 /** Proof that a partition has had the offsets below `endOffset`. */
 export type Evidence = { readonly endOffset: bigint } & (

@@ -17,7 +17,7 @@ import { keepEntriesOf, readKeptEntries } from '../journal/kept-entries.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import { IntactBatches } from '../recovery/intact-batches.ts';
 import { buildLostMarker } from '../repair/filler.ts';
-import type { OpenTransaction } from '../segment/damaged-ranges.ts';
+import type { OffsetRange, OpenTransaction } from '../segment/damaged-ranges.ts';
 import type { DirectoryCheckpoints } from './directory-checkpoints.ts';
 import type { FailedPartition } from './partition-loader.ts';
 
@@ -58,8 +58,8 @@ export interface LogSummary {
   readonly logStartOffset: bigint;
   readonly logEndOffset: bigint;
   readonly highWatermark: bigint;
-  readonly epochs: { leaderEpoch: number; endOffset: bigint }[];
-  readonly damagedRanges: { startOffset: bigint; endOffset: bigint }[];
+  readonly epochs: readonly { readonly leaderEpoch: number; readonly endOffset: bigint }[];
+  readonly damagedRanges: readonly OffsetRange[];
   readonly formerEndOffset: bigint;
   readonly isFormerEndExact: boolean;
   readonly openTransactionOffset: bigint;
@@ -140,7 +140,7 @@ async function scan(log: CorruptLog, visit: Visit = () => undefined): Promise<Sc
   const intact = new IntactBatches({ ...log, journaled: await readJournaledBatches(log) });
   const logStartOffset = maxOffset(log.logStartOffset, intact.baseOffset);
   const epochEnds = new Map<number, bigint>();
-  const damagedRanges: LogSummary['damagedRanges'] = [];
+  const damagedRanges: OffsetRange[] = [];
   /** The open transactions by producer id, oldest first. */
   const transactions = new Map<bigint, OpenTransaction>();
   /** The producers whose abort marker may be lost. Their transactions are aborted, because a later commit would expose the records. */
