@@ -13,13 +13,17 @@ export class CommittedRecordsMissingError extends KafkaError {
   }
 }
 
-export interface FollowerOptions {
+/** The leader and the leader epoch that a replica follows. */
+export interface FollowedLeader {
   readonly leaderId: number;
   readonly leaderEpoch: number;
   /** Whether this replica is in the ISR. Default: false. */
   readonly isInSync?: boolean;
   /** See `PartitionImage.uncleanLeaderEpoch`. Default: -1. */
   readonly uncleanLeaderEpoch?: number;
+}
+
+export interface FollowerOptions extends FollowedLeader {
   /** Records from this offset on were never committed unless the leader has them. Without this proof, truncated records are set aside. */
   readonly uncommittedFrom?: bigint | undefined;
   readonly log: ReplicaLog;

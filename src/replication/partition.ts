@@ -10,7 +10,7 @@ import {
   type ReplicaLog,
   type TimestampedOffset,
 } from '#storage';
-import { Follower } from './follower.ts';
+import { type FollowedLeader, Follower } from './follower.ts';
 import type { Handover } from './handover.ts';
 import type { HighWatermarkHold } from './high-watermark-hold.ts';
 import type { CommittedIsr, IsrProposal } from './isr-state.ts';
@@ -43,16 +43,6 @@ export class HandoverError extends KafkaError {
     super('NOT_LEADER_OR_FOLLOWER', `this broker is handing ${name} over to another replica`);
     this.ended = ended;
   }
-}
-
-/** The leader and the leader epoch that a replica follows. */
-export interface FollowedLeader {
-  readonly leaderId: number;
-  readonly leaderEpoch: number;
-  /** Whether this replica is in the ISR. Default: false. */
-  readonly isInSync?: boolean;
-  /** See `PartitionImage.uncleanLeaderEpoch`. Default: -1. */
-  readonly uncleanLeaderEpoch?: number;
 }
 
 /** What partitions with remote.storage.enable need from their broker. */

@@ -11,17 +11,17 @@ import {
   type TopicImage,
 } from '#metadata';
 import { listFirst } from '#notation';
-import { backoffMs, backoffs, type Clock, getOrInsert, type Logger, LogLimiter, Semaphore, sleep, type Timer } from '#platform';
+import { backoffMs, backoffs, getOrInsert, LogLimiter, Semaphore, sleep, type Timer } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import type { AlterPartitionRequestInput, AlterPartitionResponse } from '#protocol/apis/alter-partition.ts';
 import type { AssignReplicasToDirsRequestInput, AssignReplicasToDirsResponse } from '#protocol/apis/assign-replicas-to-dirs.ts';
 import type { FetchRequestInput, FetchResponse } from '#protocol/apis/fetch.ts';
-import { CorruptLogError, type LogConfig, type LogDirectory, NoSpaceError, PartitionNameError } from '#storage';
+import { CorruptLogError, NoSpaceError, PartitionNameError } from '#storage';
 import { DirectoryAssignments, mayReplaceCorruptLog } from './directory-assignments.ts';
 import { CommittedRecordsMissingError } from './follower.ts';
 import { HighWatermarkHold } from './high-watermark-hold.ts';
 import { IsrChanges } from './isr-changes.ts';
-import { LocalLogs } from './local-logs.ts';
+import { LocalLogs, type LocalLogsOptions } from './local-logs.ts';
 import { LocalPartitions, replicaKey } from './local-partitions.ts';
 import { Partition, type PartitionDependencies, type TieringDependencies } from './partition.ts';
 import { type CopySources, RangeRepairs } from './range-repairs.ts';
@@ -52,13 +52,9 @@ export interface ReplicationPeers {
   assignReplicasToDirs(request: AssignReplicasToDirsRequestInput): Promise<AssignReplicasToDirsResponse>;
 }
 
-export interface ReplicaManagerOptions {
-  readonly nodeId: number;
+export interface ReplicaManagerOptions extends LocalLogsOptions {
   /** Id of the data directory, as registered with the controller. */
   readonly directoryId: string;
-  readonly logDirectory: LogDirectory;
-  readonly clock: Clock;
-  readonly logger: Logger;
   readonly peers: ReplicationPeers;
   /** Without it, remote.storage.enable has no effect. */
   readonly tiering?: TieringDependencies;
@@ -75,8 +71,6 @@ export interface ReplicaManagerOptions {
   readonly brokerEpoch: () => bigint;
   /** Returns the replication quota and the throttled replicas, from leader.replication.throttled.* or follower.replication.throttled.*. */
   readonly throttleOf: (role: 'leader' | 'follower', image: MetadataImage) => ThrottleSettings;
-  /** Returns the log settings of a topic. */
-  readonly logConfigOf: (topic: string, image: MetadataImage) => LogConfig;
   /** The value of min.insync.replicas for a topic. */
   readonly minInsyncReplicasOf: (topic: string, partition: number, image: MetadataImage) => number;
   /** The value of unclean.leader.election.enable for a topic. */

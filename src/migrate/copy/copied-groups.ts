@@ -26,6 +26,7 @@ interface Match {
 export interface CopiedGroupsOptions {
   readonly source: Side;
   readonly target: Side;
+  /** The groups whose committed offsets to copy. */
   readonly groups: readonly string[];
   note(line: string): void;
 }

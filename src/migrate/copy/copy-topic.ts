@@ -13,7 +13,7 @@ import { pluralize } from '#notation';
 import { InFlight, SingleFlight, sleep, UserError } from '#platform';
 import { type Codec, errorSentence, KafkaError, type LogRecord, type RecordInput } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
-import { CopiedGroups, type Side } from './copied-groups.ts';
+import { CopiedGroups, type CopiedGroupsOptions, type Side } from './copied-groups.ts';
 import { copyableSettings, timestampSettings } from './copied-settings.ts';
 
 /** Time between two transaction commits on the target cluster. */
@@ -21,18 +21,13 @@ const commitIntervalMs = 2_000;
 const groupIntervalMs = 5_000;
 const pollIntervalMs = 50;
 
-export interface CopyOptions {
-  readonly source: Side;
-  readonly target: Side;
+export interface CopyOptions extends CopiedGroupsOptions {
   /** The target stores the progress under this name. */
   readonly name: string;
   readonly mayAppend: boolean;
   readonly compression: Codec;
   /** Whether to continue with new records. */
   readonly follows: boolean;
-  /** The groups whose committed offsets to copy. */
-  readonly groups: readonly string[];
-  note(line: string): void;
 }
 
 export interface StartedCopy extends CopyOptions {

@@ -1,22 +1,18 @@
 import type { Clock } from '../clock.ts';
 import type { Disk } from '../disk.ts';
 import type { Logger } from '../log.ts';
-import type { Address, Network } from '../network.ts';
 import type { Platform } from '../platform.ts';
 import type { Random } from '../random.ts';
 import { ProcessClock } from './process-clock.ts';
 import { ProcessDisk } from './process-disk.ts';
-import { type ConnectionPredicate, ProcessNetwork, type ReservedPort } from './process-network.ts';
+import { type ConnectionPredicate, ProcessNetwork, type ProcessNetworkOptions } from './process-network.ts';
 
-export interface EmbeddedProcessOptions {
+export interface EmbeddedProcessOptions extends ProcessNetworkOptions {
   /** Clock that all embedded processes share. It continues when one process is stopped or killed. */
   readonly clock: Clock;
   readonly random: Random;
   readonly disk: Disk;
-  readonly network: Network;
   readonly log: Logger;
-  readonly port?: ReservedPort | undefined;
-  readonly route?: (address: Address) => Address;
 }
 
 /**

@@ -9,8 +9,8 @@ import { includesVersion } from './versions.ts';
 /** Decodes one field or message. */
 export type DecodeFunction = (reader: Reader) => unknown;
 
-/** Message version and encoding in which a field is decoded, and its path for error messages. */
-interface FieldContext {
+/** Message version and encoding in which a field is encoded or decoded, and its path for error messages. */
+export interface FieldContext {
   readonly version: number;
   readonly flexible: boolean;
   readonly path: string;

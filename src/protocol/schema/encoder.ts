@@ -1,5 +1,5 @@
 import { type ErrorName, errorCode, KafkaError, truncateText } from '../errors.ts';
-import { isNullable, isTagged } from './decoder.ts';
+import { type FieldContext, isNullable, isTagged } from './decoder.ts';
 import { createDefaultCheck, createDefaultFactory } from './defaults.ts';
 import type { Field, Fields } from './fields.ts';
 import { encodeFields } from './specialized.ts';
@@ -16,12 +16,6 @@ export type EncodeFunction = (writer: Writer, value: never) => void;
 
 /** Encodes a message, and yields between the elements of its lists. */
 export type SteppedEncodeFunction = (writer: Writer, value: never) => Generator<void, void, void>;
-
-interface FieldContext {
-  readonly version: number;
-  readonly flexible: boolean;
-  readonly path: string;
-}
 
 interface FieldEncoder {
   readonly name: string;
