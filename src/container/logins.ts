@@ -1,17 +1,10 @@
 import { decodeText, splitList } from '#notation';
 import { type Disk, InvalidInputError } from '#platform';
-import { classifyCallbackHandler, isPluginModule, type JaasConfig, parseJaasConfig, parseJaasFile } from '#security';
+import { classifyCallbackHandler, isPluginModule, type JaasConfig, loginModules, parseJaasConfig, parseJaasFile } from '#security';
 import { beforeBitnamiCopy, findBitnamiFile } from './certificates.ts';
 import type { SetUp } from './set-up.ts';
 
-/** The login module of each SASL mechanism, below org.apache.kafka.common.security. */
-const loginModules: Readonly<Record<string, string>> = {
-  PLAIN: 'plain.PlainLoginModule',
-  'SCRAM-SHA-256': 'scram.ScramLoginModule',
-  'SCRAM-SHA-512': 'scram.ScramLoginModule',
-  OAUTHBEARER: 'oauthbearer.OAuthBearerLoginModule',
-};
-const moduleOf = (mechanism: string) => `org.apache.kafka.common.security.${loginModules[mechanism]}`;
+const moduleOf = (mechanism: string) => `org.apache.kafka.common.security.${loginModules[mechanism as keyof typeof loginModules]}`;
 
 /** Finds the path of the JAAS file in KAFKA_OPTS. */
 export const jaasFilePattern = /-Djava\.security\.auth\.login\.config==?["']?(?:file:)?([^\s"']+)/;

@@ -33,7 +33,7 @@ export { brokerDistinguishedName, explainInvalidName, namesIn } from './certific
 export { type Authority, type Credentials, type IssuedCertificate, SecurityFiles } from './certificates/security-files.ts';
 export { TestAuthority } from './certificates/test-authority.ts';
 export { type ClientCredentials, readClientCredentials } from './clients/client-settings.ts';
-export { formatJaasConfig, formatProperties } from './clients/java-settings.ts';
+export { formatJaasConfig, formatProperties, loginModules } from './clients/java-settings.ts';
 export { oauthClient } from './clients/oauth-client.ts';
 export { plainClient } from './clients/plain-client.ts';
 export { scramClient } from './clients/scram-client.ts';

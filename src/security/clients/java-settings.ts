@@ -1,4 +1,5 @@
-const loginModules = {
+/** The login module of each SASL mechanism, below org.apache.kafka.common.security. */
+export const loginModules = {
   PLAIN: 'plain.PlainLoginModule',
   'SCRAM-SHA-256': 'scram.ScramLoginModule',
   'SCRAM-SHA-512': 'scram.ScramLoginModule',
