@@ -1,6 +1,6 @@
 import { type ErrorName, errorSentence, KafkaError } from '#protocol';
 import { type MetadataResponse, metadata } from '#protocol/apis/metadata.ts';
-import type { Cluster } from './cluster.ts';
+import { type Cluster, maxConcurrentBrokers } from './cluster.ts';
 import { type MetadataSnapshot, toKnownTopic } from './metadata.ts';
 
 /** Errors for a topic that the broker does not know. The topic may still exist if it was created recently. */
@@ -34,4 +34,10 @@ export async function requestMetadata(cluster: Cluster, names: Iterable<string> 
     if (errorCode !== 'NONE' && errorCode !== 'LEADER_NOT_AVAILABLE')
       throw new KafkaError(errorCode, `no metadata for topic ${name}: ${errorSentence(errorCode)}`);
   return { ...response, topics };
+}
+
+/** Calls `list` for all running brokers, several at a time, and joins the results. */
+export async function listFromEachBroker<Item>(cluster: Cluster, list: (broker: number) => Promise<Item[]>): Promise<Item[]> {
+  const { brokers } = await readMetadata(cluster, []);
+  return (await cluster.clock.scheduler.map([...brokers.keys()], list, { parallel: maxConcurrentBrokers })).flat();
 }

@@ -2,7 +2,7 @@ import { chunksOf } from '#notation';
 import { errorSentence, KafkaError } from '#protocol';
 import { listGroups } from '#protocol/apis/list-groups.ts';
 import { type Cluster, maxConcurrentBrokers } from '../cluster.ts';
-import { readMetadata } from '../read-metadata.ts';
+import { listFromEachBroker } from '../read-metadata.ts';
 import { emptyIfRetriable, withRetry } from '../retry.ts';
 import { describeGroupsOf } from './describe-groups.ts';
 
@@ -40,11 +40,8 @@ export function listGroupStates(cluster: Cluster): Promise<GroupState[]> {
 }
 
 /** Like {@link listGroupStates}, but omits the groups of brokers that cannot list them at the moment, and does not retry. */
-export async function listReachableGroups(cluster: Cluster): Promise<GroupState[]> {
-  const { brokers } = await readMetadata(cluster, []);
-  const list = (broker: number) => listGroupsOfBroker(cluster, broker).catch(emptyIfRetriable);
-  const groups = await cluster.clock.scheduler.map([...brokers.keys()], list, { parallel: maxConcurrentBrokers });
-  return groups.flat();
+export function listReachableGroups(cluster: Cluster): Promise<GroupState[]> {
+  return listFromEachBroker(cluster, (broker) => listGroupsOfBroker(cluster, broker).catch(emptyIfRetriable));
 }
 
 /** Counts the members of some groups. Groups that were deleted, or have moved to another broker, are omitted. */
@@ -69,10 +66,7 @@ async function listFromAllBrokers<Group extends GroupState>(
   cluster: Cluster,
   list: (broker: number) => Promise<Group[]>,
 ): Promise<Group[]> {
-  const groups = await withRetry(cluster, 'read', async () => {
-    const { brokers } = await readMetadata(cluster, []);
-    return (await cluster.clock.scheduler.map([...brokers.keys()], list, { parallel: maxConcurrentBrokers })).flat();
-  });
+  const groups = await withRetry(cluster, 'read', () => listFromEachBroker(cluster, list));
   // Remove duplicates, because two brokers may list a group while its coordinator moves.
   return [...new Map(groups.map((group) => [group.groupId, group])).values()].sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
 }

@@ -7,7 +7,7 @@ import { listTransactions } from '#protocol/apis/list-transactions.ts';
 import { type Cluster, maxConcurrentBrokers } from '../cluster.ts';
 import { coordinatorOf } from '../coordinator.ts';
 import type { TopicPartition } from '../metadata.ts';
-import { readMetadata } from '../read-metadata.ts';
+import { listFromEachBroker } from '../read-metadata.ts';
 import { withRetry } from '../retry.ts';
 
 const idsPerRequest = 500;
@@ -60,12 +60,9 @@ export async function listTransactionsOfBroker(
 /** Like {@link listTransactionsOfBroker} for all running brokers, with retries. */
 export function listAllTransactions(cluster: Cluster, filter?: TransactionFilter): Promise<ListedTransaction[]> {
   return withRetry(cluster, 'read', async () => {
-    const { brokers } = await readMetadata(cluster, []);
-    const listed = await cluster.clock.scheduler.map([...brokers.keys()], (id) => listTransactionsOfBroker(cluster, id, filter), {
-      parallel: maxConcurrentBrokers,
-    });
+    const listed = await listFromEachBroker(cluster, (id) => listTransactionsOfBroker(cluster, id, filter));
     // Remove duplicates, because two brokers may list a transaction while its coordinator moves.
-    return [...new Map(listed.flat().map((each) => [each.transactionalId, each])).values()];
+    return [...new Map(listed.map((each) => [each.transactionalId, each])).values()];
   });
 }
 
