@@ -1,3 +1,5 @@
+import { getOrInsert } from './get-or-insert.ts';
+
 /**
  * Lets concurrent callers share one call, such as a request for the same key. Unlike with `SingleFlight`, a caller gets the result of a call
  * that has started before it asked.
@@ -12,12 +14,7 @@ export class InFlight<Result> {
 
   /** Returns the running call with this key, or else starts one. */
   join(start: () => Promise<Result>, key = ''): Promise<Result> {
-    let call = this.#calls.get(key);
-    if (call === undefined) {
-      call = start().finally(() => this.#calls.delete(key));
-      this.#calls.set(key, call);
-    }
-    return call;
+    return getOrInsert(this.#calls, key, () => start().finally(() => this.#calls.delete(key)));
   }
 
   /** The running call with this key; undefined if there is none. */

@@ -117,16 +117,11 @@ function directoryOf({ replicas, directories }: PartitionImage, brokerId: number
 }
 
 function groupByDirectory(assignments: readonly DirectoryAssignment[]): AssignReplicasToDirsRequestInput['directories'] {
-  const directories = new Map<string, Map<string, { partitionIndex: number }[]>>();
-  for (const { directory, topicId, partition } of assignments) {
-    const topics = directories.get(directory) ?? new Map<string, { partitionIndex: number }[]>();
-    directories.set(directory, topics);
-    const partitions = topics.get(topicId) ?? [];
-    topics.set(topicId, partitions);
-    partitions.push({ partitionIndex: partition });
-  }
-  return [...directories].map(([id, topics]) => ({
+  return [...Map.groupBy(assignments, ({ directory }) => directory)].map(([id, inDirectory]) => ({
     id,
-    topics: [...topics].map(([topicId, partitions]) => ({ topicId, partitions })),
+    topics: [...Map.groupBy(inDirectory, ({ topicId }) => topicId)].map(([topicId, ofTopic]) => ({
+      topicId,
+      partitions: ofTopic.map(({ partition }) => ({ partitionIndex: partition })),
+    })),
   }));
 }

@@ -1,4 +1,4 @@
-import type { Clock, Logger } from '#platform';
+import { type Clock, getOrInsert, type Logger } from '#platform';
 import { type ErrorName, KafkaError } from '#protocol';
 import type { AlterPartitionRequestInput, AlterPartitionResponse } from '#protocol/apis/alter-partition.ts';
 import { ControllerUpdates } from './controller-updates.ts';
@@ -99,9 +99,7 @@ export class IsrChanges {
 function groupByTopic(proposals: ReadonlyMap<Partition, IsrProposal>): AlterPartitionRequestInput['topics'] {
   const topics = new Map<string, AlterPartitionRequestInput['topics'][number]['partitions'][number][]>();
   for (const [{ topicId, index }, { isr, ...proposal }] of proposals) {
-    const partitions = topics.get(topicId) ?? [];
-    topics.set(topicId, partitions);
-    partitions.push({ partitionIndex: index, ...proposal, newIsrWithEpochs: [...isr] });
+    getOrInsert(topics, topicId, () => []).push({ partitionIndex: index, ...proposal, newIsrWithEpochs: [...isr] });
   }
   return [...topics].map(([topicId, partitions]) => ({ topicId, partitions }));
 }

@@ -40,11 +40,7 @@ export class TopicMatcher {
   #evaluate(regularExpression: string): Evaluation {
     const topics = this.#topics();
     const known = getOrInsert(this.#evaluations, topics, () => new BoundedMap(maxEvaluations));
-    const existing = known.get(regularExpression);
-    if (existing !== undefined) return existing;
-    const evaluation = this.#start(regularExpression, topics);
-    known.set(regularExpression, evaluation);
-    return evaluation;
+    return getOrInsert(known, regularExpression, () => this.#start(regularExpression, topics));
   }
 
   /** Starts a search. Unless the scheduler pauses it, the search finishes before this function returns. */

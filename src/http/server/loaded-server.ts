@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { type Cluster, ClusterWithTimeouts } from '#client';
 import type { Metrics } from '#metrics';
-import { type Address, type Clock, type Logger, Semaphore } from '#platform';
+import { type Address, type Clock, getOrInsert, type Logger, Semaphore } from '#platform';
 import { type CallerIdentity, connectionOf, type LiveLogin, MemoryBudget } from '#transport';
 import type { BrokerInfo } from '../backend.ts';
 import { MessageProducer } from '../records/message-producer.ts';
@@ -86,17 +86,15 @@ function createContextFactory(
   /** Services that many clients use together. Each of them requires the `LiveCaller` of a client to write or deliver its records. */
   const shared = new WeakMap<Cluster, Pick<RouteContext, 'producer' | 'tails' | 'streams'>>();
   const sharedServicesOf = (sharedCluster: Cluster) => {
-    let services = shared.get(sharedCluster);
-    if (services === undefined) {
+    const services = getOrInsert(shared, sharedCluster, () => {
       const cluster = new ClusterWithTimeouts(sharedCluster, retryTimeouts.leaderMs);
       const tails = new TopicTails({ cluster, memory: memory.shareOf(sharedServicesUser), closing });
-      services = {
+      return {
         producer: new MessageProducer({ cluster, broker, retryTimeouts }),
         tails,
         streams: new SharedStreams(),
       };
-      shared.set(sharedCluster, services);
-    }
+    });
     return services;
   };
   return (request, route, reply) => {

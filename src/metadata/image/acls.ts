@@ -1,4 +1,4 @@
-import { IdMap } from '#platform';
+import { getOrInsert, IdMap } from '#platform';
 import {
   type AclOperation,
   type AclPatternType,
@@ -202,9 +202,7 @@ function changeIndex(
       );
   }
   for (const acl of added) {
-    const acls = changed.get(acl.resourceName) ?? [...(byName.get(acl.resourceName) ?? noAcls)];
-    acls.push(acl);
-    changed.set(acl.resourceName, acls);
+    getOrInsert(changed, acl.resourceName, () => [...(byName.get(acl.resourceName) ?? noAcls)]).push(acl);
   }
   const lengths = new Map(oldLengths);
   for (const [name, acls] of changed) {

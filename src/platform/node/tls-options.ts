@@ -2,8 +2,10 @@
  * The options of `node:tls` for all clients and servers of this program. As in Java, every certificate in `ca` is a trust anchor: a root,
  * an issuing CA without its root, or the certificate of the peer itself. By default, OpenSSL accepts only chains that end in a root.
  */
+
 import { isIP } from 'node:net';
 import type tls from 'node:tls';
+import { getOrInsert } from '../get-or-insert.ts';
 import type { ClientTls, ServerTls } from '../tls.ts';
 import { lazyTls } from './lazy-tls.ts';
 
@@ -36,10 +38,9 @@ export function createNodeTlsServer({ clientAuth, ...settings }: ServerTls): tls
 }
 
 function contextOf(settings: ClientTls): tls.SecureContext {
-  let context = contexts.get(settings);
-  if (context === undefined) {
+  return getOrInsert(contexts, settings, () => {
     const { ca, cert, key, passphrase } = settings;
-    context = lazyTls().createSecureContext({
+    return lazyTls().createSecureContext({
       minVersion: 'TLSv1.2',
       maxVersion: 'TLSv1.3',
       ...(ca !== undefined && { ca, allowPartialTrustChain: true }),
@@ -47,9 +48,7 @@ function contextOf(settings: ClientTls): tls.SecureContext {
       ...(key !== undefined && { key }),
       ...(passphrase !== undefined && { passphrase }),
     });
-    contexts.set(settings, context);
-  }
-  return context;
+  });
 }
 
 /** Whether OpenSSL supports a cipher suite. @param name the OpenSSL name, such as ECDHE-RSA-AES256-GCM-SHA384 */

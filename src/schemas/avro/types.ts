@@ -1,4 +1,5 @@
 /** A parsed Avro schema. It is a graph: each use of a name points to the one definition, so a recursive type is a cycle. */
+import { getOrInsert } from '#platform';
 import type { JsonNode } from '../json-text/index.ts';
 import type { LogicalType } from './logical-types.ts';
 
@@ -121,9 +122,7 @@ export function listSome<Item>(items: readonly Item[], format: (item: Item) => s
 export function perType<Type extends AvroType, Table>(create: (type: Type) => Table): (type: Type) => Table {
   const tables = new WeakMap<Type, Table>();
   return (type) => {
-    let table = tables.get(type);
-    if (table === undefined) tables.set(type, (table = create(type)));
-    return table;
+    return getOrInsert(tables, type, () => create(type));
   };
 }
 

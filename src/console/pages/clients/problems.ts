@@ -76,14 +76,7 @@ export function findProblems({ clients, refused }: Pick<ClientActivity, 'clients
 
 /** Groups the connections that belong to the same client, in the order of their first connection. */
 export function groupConnections(connections: readonly Connection[]): Connection[][] {
-  const groups = new Map<string, Connection[]>();
-  for (const connection of connections) {
-    const key = keyOf(connection);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [connection]);
-    else group.push(connection);
-  }
-  return [...groups.values()];
+  return [...Map.groupBy(connections, keyOf).values()];
 }
 
 /** Number of errors of a client that need attention. */

@@ -1,5 +1,5 @@
 import type { AclImage } from '#metadata';
-import { copyToKeep } from '#platform';
+import { copyToKeep, getOrInsert } from '#platform';
 import type { ConsumerGroupMemberMetadataValueInput } from '#protocol/stored/consumer-groups.ts';
 import type { TopicsImage } from '../decision-builder.ts';
 import type { Group, OffsetCommitter, TopicToCommit } from '../group.ts';
@@ -237,9 +237,8 @@ function decodeAssignmentEpochs(
 ): AssignmentEpochs {
   const stored = new Map<string, Map<number, number>>();
   for (const { topicId, partitions, assignmentEpochs } of topics) {
-    const epochs = stored.get(topicId) ?? new Map<number, number>();
+    const epochs = getOrInsert(stored, topicId, () => new Map());
     for (const [index, partition] of partitions.entries()) epochs.set(partition, assignmentEpochs?.[index] ?? Math.max(memberEpoch, 0));
-    stored.set(topicId, epochs);
   }
   return stored;
 }

@@ -35,9 +35,8 @@ export function toAssignment(topics: readonly TopicPartitions[]): Assignment {
   const assignment = new Map<string, Set<number>>();
   for (const { topicId, partitions } of topics) {
     if (partitions.length === 0) continue;
-    const known = assignment.get(topicId) ?? new Set();
+    const known = getOrInsert(assignment, topicId, () => new Set());
     for (const partition of partitions) known.add(partition);
-    assignment.set(topicId, known);
   }
   return assignment;
 }

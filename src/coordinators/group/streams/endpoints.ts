@@ -1,4 +1,4 @@
-import { idKey } from '#platform';
+import { getOrInsert, idKey } from '#platform';
 import type { StreamsGroupHeartbeatResponseInput } from '#protocol/apis/streams-group-heartbeat.ts';
 import type { TopicsImage } from '../decision-builder.ts';
 import type { StreamsGroup } from './streams-group.ts';
@@ -40,10 +40,9 @@ function sourcePartitions(group: StreamsGroup, topics: TopicsImage, tasks: reado
     const subtopology = group.topology?.subtopologies.find((each) => each.subtopologyId === subtopologyId);
     const names = [...(subtopology?.sourceTopics ?? []), ...(subtopology?.repartitionSourceTopics ?? []).map(({ name }) => name)];
     for (const name of names) {
-      const known = byTopic.get(name) ?? new Set();
+      const known = getOrInsert(byTopic, name, () => new Set());
       // A small source topic may have no partition for this task.
       for (const partition of partitions) if (topics.byName(name)?.partitions[partition] !== undefined) known.add(partition);
-      byTopic.set(name, known);
     }
   }
   return Array.from(byTopic, ([topic, partitions]) => ({ topic, partitions: [...partitions].sort((a, b) => a - b) }));

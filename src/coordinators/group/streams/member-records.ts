@@ -1,3 +1,4 @@
+import { getOrInsert } from '#platform';
 import type { StreamsGroupCurrentMemberAssignmentValue } from '#protocol/stored/streams-groups.ts';
 import type { Assignment, AssignmentEpochs } from '../modern/assignment.ts';
 import type { MemberState } from '../modern/reconcile.ts';
@@ -51,9 +52,8 @@ export function restoreAssignment(value: StreamsGroupCurrentMemberAssignmentValu
   const assignmentEpochs = new Map<string, Map<number, number>>();
   for (const { subtopologyId, partitions, assignmentEpochs: stored } of [...value.activeTasks, ...activeTasksPendingRevocation]) {
     const key = taskKey('active', subtopologyId);
-    const epochs = assignmentEpochs.get(key) ?? new Map<number, number>();
+    const epochs = getOrInsert(assignmentEpochs, key, () => new Map());
     for (const [index, partition] of partitions.entries()) epochs.set(partition, stored?.[index] ?? memberEpoch);
-    assignmentEpochs.set(key, epochs);
   }
   return {
     memberEpoch,
