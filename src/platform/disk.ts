@@ -203,3 +203,13 @@ export function readTextIfExists(disk: Pick<Disk, 'readFile'>, path: string): st
     throw error;
   }
 }
+
+/** Like {@link Disk.readFile}, but does not block. For files that may be large. */
+export async function readLargeFile(disk: Disk, path: string): Promise<Buffer> {
+  const file = disk.open(path, 'read');
+  try {
+    return await file.read(0, file.size);
+  } finally {
+    file.close();
+  }
+}

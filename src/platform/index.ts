@@ -21,6 +21,7 @@ export {
   type FileRange,
   ifExists,
   type PlatformFile,
+  readLargeFile,
   readTextIfExists,
 } from './disk.ts';
 export { type BucketCounts, bucketBoundsMs, DurationHistogram, durationQuantile } from './duration-histogram.ts';

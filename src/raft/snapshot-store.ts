@@ -1,4 +1,4 @@
-import { type Clock, type Disk, DiskError, type DiskFile, finishSteps, InFlight, type Logger, type Steps } from '#platform';
+import { type Clock, type Disk, DiskError, finishSteps, InFlight, type Logger, readLargeFile, type Steps } from '#platform';
 import { batchesIn, buildRecordBatch, KafkaError, type RecordBatch } from '#protocol';
 import { buildRaftBatch, encodeControlRecord, readControlBatch, snapshotFooter, snapshotHeader } from './control-records.ts';
 import type { SnapshotId, Voter } from './types.ts';
@@ -100,7 +100,7 @@ export class SnapshotStore {
 
   /** @throws KafkaError CORRUPT_MESSAGE if the snapshot is corrupt or incomplete */
   async read(id: SnapshotId): Promise<SnapshotContent> {
-    return this.#decode(id, await this.#readFile(this.#path(id)));
+    return this.#decode(id, await readLargeFile(this.#disk, this.#path(id)));
   }
 
   /**
@@ -155,7 +155,7 @@ export class SnapshotStore {
   async #verifyDownload(id: SnapshotId): Promise<SnapshotContent | undefined> {
     const path = `${this.#path(id)}.part`;
     try {
-      const content = await this.#decode(id, await this.#readFile(path));
+      const content = await this.#decode(id, await readLargeFile(this.#disk, path));
       const file = this.#disk.open(path, 'write');
       try {
         await file.sync();
@@ -235,15 +235,6 @@ export class SnapshotStore {
   async #decode(id: SnapshotId, bytes: Buffer): Promise<SnapshotContent> {
     const steps = decodeSnapshot(id, bytes);
     return this.#clock === undefined ? finishSteps(steps) : this.#clock.scheduler.run(steps);
-  }
-
-  async #readFile(path: string): Promise<Buffer> {
-    const file: DiskFile = this.#disk.open(path, 'read');
-    try {
-      return await file.read(0, file.size);
-    } finally {
-      file.close();
-    }
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Disk } from '#platform';
+import { type Disk, readLargeFile } from '#platform';
 import { batchesIn, KafkaError, ProtocolError } from '#protocol';
 import type { DeliveredSnapshot } from './commit-feed.ts';
 import { readBatchInfos } from './control-records.ts';
@@ -15,7 +15,7 @@ export async function readStoredVoters(disk: Disk, root: string): Promise<readon
   const files = [segments.toReversed(), snapshot ?? []].flat();
   try {
     for (const name of files) {
-      const voters = readBatchInfos(batchesIn(await readFile(disk, `${directory}/${name}`))).findLast((info) => info.voters)?.voters;
+      const voters = readBatchInfos(batchesIn(await readLargeFile(disk, `${directory}/${name}`))).findLast((info) => info.voters)?.voters;
       if (voters !== undefined) return votingMembers(voters.voters).map(({ id }) => id);
     }
   } catch (error) {
@@ -32,7 +32,7 @@ export async function readStoredMetadata(disk: Disk, root: string): Promise<Deli
   const { directory, snapshot, segments } = listFiles(disk, root);
   const stored = { endOffset: BigInt(snapshot?.split('-')[0] ?? 0), leaderEpoch: 0, lastContainedLogTimestamp: 0, records: [] as Buffer[] };
   for (const name of [snapshot ?? [], segments].flat()) {
-    for (const batch of batchesIn(await readFile(disk, `${directory}/${name}`))) {
+    for (const batch of batchesIn(await readLargeFile(disk, `${directory}/${name}`))) {
       if (name !== snapshot && batch.baseOffset < stored.endOffset) continue;
       if (!batch.isValidCrc()) throw new KafkaError('CORRUPT_MESSAGE', `${directory}/${name} is corrupt`);
       if (name !== snapshot) stored.endOffset = batch.lastOffset + 1n;
@@ -49,13 +49,4 @@ function listFiles(disk: Disk, root: string) {
   const names = disk.stat(directory) === undefined ? [] : disk.list(directory).sort();
   const segments = names.filter((name) => name.endsWith('.log'));
   return { directory, snapshot: names.findLast((name) => name.endsWith('.checkpoint')), segments };
-}
-
-async function readFile(disk: Disk, path: string): Promise<Buffer> {
-  const file = disk.open(path, 'read');
-  try {
-    return await file.read(0, file.size);
-  } finally {
-    file.close();
-  }
 }
