@@ -1,5 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useId } from 'preact/hooks';
+import { Select } from './select.tsx';
 
 interface FieldProps {
   readonly label: string;
@@ -87,15 +88,7 @@ export function SelectField({
 }: ControlProps & { options: Readonly<Record<string, string>> }): JSX.Element {
   return (
     <Field label={label} hint={hint} error={error}>
-      {(field) => (
-        <select {...field} value={value} onChange={({ currentTarget }) => onChange(currentTarget.value)}>
-          {Object.entries(options).map(([each, text]) => (
-            <option key={each} value={each}>
-              {text}
-            </option>
-          ))}
-        </select>
-      )}
+      {(field) => <Select {...field} value={value} options={options} onChange={onChange} />}
     </Field>
   );
 }

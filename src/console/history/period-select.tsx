@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import { Select } from '../components/select.tsx';
 
 const periods = { 60: 'Last minute', 300: 'Last 5 minutes', 900: 'Last 15 minutes', 3600: 'Last hour' };
 
@@ -9,13 +10,5 @@ export function secondsOf(parameter: string, initial: keyof typeof periods): num
 
 /** Chooses a part of the history. */
 export function PeriodSelect({ seconds, onChange }: { seconds: number; onChange(seconds: string): void }): JSX.Element {
-  return (
-    <select aria-label="Period" value={String(seconds)} onChange={({ currentTarget }) => onChange(currentTarget.value)}>
-      {Object.entries(periods).map(([value, title]) => (
-        <option key={value} value={value}>
-          {title}
-        </option>
-      ))}
-    </select>
-  );
+  return <Select aria-label="Period" value={String(seconds)} options={periods} onChange={onChange} />;
 }

@@ -6,6 +6,7 @@ import { useLazyRows } from '../../components/lazy-table/use-lazy-rows.ts';
 import { LongName } from '../../components/long-name.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { SearchField } from '../../components/search-field.tsx';
+import { Select } from '../../components/select.tsx';
 import { useLacksController } from '../../connection/health.tsx';
 import { formatCount, formatCountOf } from '../../format.ts';
 import { Link, pathOf, useParameter } from '../../router.tsx';
@@ -50,8 +51,8 @@ export function GroupList(): JSX.Element {
       {isPartial && <p class="notice">The groups of the missing brokers are unknown.</p>}
       <div class="toolbar">
         <SearchField things="groups" value={search} onChange={setSearch} />
-        <Filter label="State" value={state} options={states} onChange={setState} />
-        <Filter label="Type" value={type} options={types} onChange={setType} />
+        <Select aria-label="State" value={state} options={states} onChange={setState} />
+        <Select aria-label="Type" value={type} options={types} onChange={setType} />
         <span class="muted" role="status">
           {rows.total !== undefined && formatCountOf(rows.total, 'group')}
         </span>
@@ -117,27 +118,5 @@ function Topics({ topics: [first, ...others] = [] }: { topics: Group['topics'] }
         </span>
       )}
     </span>
-  );
-}
-
-function Filter({
-  label,
-  value,
-  options,
-  onChange,
-}: {
-  label: string;
-  value: string;
-  options: Readonly<Record<string, string>>;
-  onChange(value: string): void;
-}): JSX.Element {
-  return (
-    <select aria-label={label} value={value} onChange={({ currentTarget }) => onChange(currentTarget.value)}>
-      {Object.entries(options).map(([name, text]) => (
-        <option key={name} value={name}>
-          {text}
-        </option>
-      ))}
-    </select>
   );
 }
