@@ -86,10 +86,6 @@ export class StoppedQuorum {
     }
   }
 
-  get clusterId(): string {
-    return this.#voters[0]!.clusterId;
-  }
-
   get nodeIds(): readonly number[] {
     return this.#voters.map(({ nodeId }) => nodeId);
   }

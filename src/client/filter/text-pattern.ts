@@ -23,10 +23,6 @@ export class TextPattern {
     chunk.copy(this.#bytes, 0, 0, length);
   }
 
-  get length(): number {
-    return this.#bytes.length;
-  }
-
   isIn(bytes: Buffer): boolean {
     return this.indexIn(bytes, 0) < Number.POSITIVE_INFINITY;
   }

@@ -34,10 +34,6 @@ export class OffsetMap {
     this.#table = new Uint32Array(this.#slots * wordsPerSlot);
   }
 
-  get size(): number {
-    return this.#size;
-  }
-
   /** Sets the latest offset of a key. Add records in ascending order of offsets. @returns false if the map is full */
   put(key: Uint8Array, offset: bigint): boolean {
     const at = this.#findSlot(key);
