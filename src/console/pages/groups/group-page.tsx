@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
-import { useRef, useState } from 'preact/hooks';
-import { api, isNotFound, useLoad } from '../../api.ts';
+import { useRef } from 'preact/hooks';
+import { api, isNotFound, useDialog, useLoad } from '../../api.ts';
 import { ErrorNotice } from '../../components/error-notice.tsx';
 import { Icon } from '../../components/icon.tsx';
 import { lazy } from '../../components/lazy.tsx';
@@ -37,11 +37,7 @@ export function GroupPage({ group, view }: { group: string; view: string | undef
   };
   const { data, error, reload } = useLoad(load, [group], { everyMs: refreshMs });
   const mayChange = useMayChange();
-  const [change, setChange] = useState<GroupChange>();
-  const close = () => {
-    setChange(undefined);
-    reload();
-  };
+  const [change, setChange, close] = useDialog<GroupChange>(reload);
   const breadcrumb = <Link to="/groups">Groups</Link>;
   if (isNotFound(error))
     return (

@@ -1,7 +1,6 @@
 import './transactions.css';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
-import { api, useLoad } from '../../api.ts';
+import { api, useDialog, useLoad } from '../../api.ts';
 import { type Column, DataTable } from '../../components/data-table.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { notify } from '../../components/toasts.tsx';
@@ -35,11 +34,7 @@ export function HangingTransactions(): JSX.Element {
   const { data, error, reload } = useLoad((signal) => api.findHangingTransactions({}, { signal }), [], { everyMs: refreshMs });
   const { hanging = [], unchecked = [] } = data ?? {};
   const mayChange = useMayChange();
-  const [chosen, choose] = useState<Hanging>();
-  const close = () => {
-    choose(undefined);
-    reload();
-  };
+  const [chosen, choose, close] = useDialog<Hanging>(reload);
   const action: Column<Hanging> = {
     title: 'Action',
     isTitleHidden: true,

@@ -1,6 +1,5 @@
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
-import { api, isNotFound, useLoad } from '../../api.ts';
+import { api, isNotFound, useDialog, useLoad } from '../../api.ts';
 import { type Column, DataTable } from '../../components/data-table.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { ErrorNotice } from '../../components/error-notice.tsx';
@@ -40,11 +39,7 @@ export function TransactionPage({ transactionalId }: { transactionalId: string }
   const load = (signal: AbortSignal) => api.getTransaction({ transactionalId }, { signal });
   const { data, error, reload } = useLoad(load, [transactionalId], { everyMs: refreshMs });
   const mayChange = useMayChange();
-  const [isAborting, setAborting] = useState(false);
-  const close = () => {
-    setAborting(false);
-    reload();
-  };
+  const [isAborting, setAborting, close] = useDialog<true>(reload);
   const breadcrumb = <Link to="/transactions">Transactions</Link>;
   if (isNotFound(error))
     return (

@@ -1,7 +1,6 @@
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import type { Acl } from '#http/client/index.ts';
-import { api, useLoad } from '../../../api.ts';
+import { api, useDialog, useLoad } from '../../../api.ts';
 import { DataTable } from '../../../components/data-table.tsx';
 import { Dialog } from '../../../components/dialog.tsx';
 import { Icon } from '../../../components/icon.tsx';
@@ -21,12 +20,8 @@ export function AclsView(): JSX.Element {
   const [name, setName] = useParameter('name');
   const query = by === 'cluster' ? { cluster: true } : by === '' || name === '' ? {} : { [by]: name };
   const { data, error, reload } = useLoad((signal) => api.listAcls(query, { signal }), [by, name]);
-  const [dialog, setDialog] = useState<'new' | Acl>();
+  const [dialog, setDialog, close] = useDialog<'new' | Acl>(reload);
   const mayChange = useMayChange();
-  const close = () => {
-    setDialog(undefined);
-    reload();
-  };
   if (hasCode(error, 'SECURITY_DISABLED')) return <p class="empty">Without an authorizer, the cluster has no ACLs.</p>;
   if (data === undefined) return <LoadResult error={error} what="ACLs" needs="DESCRIBE on the cluster" retry={reload} />;
   return (

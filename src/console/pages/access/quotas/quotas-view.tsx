@@ -1,6 +1,5 @@
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
-import { api, useLoad } from '../../../api.ts';
+import { api, useDialog, useLoad } from '../../../api.ts';
 import { DataTable } from '../../../components/data-table.tsx';
 import { Icon } from '../../../components/icon.tsx';
 import { LoadResult } from '../../../components/load-result.tsx';
@@ -16,12 +15,8 @@ interface Change {
 
 export function QuotasView(): JSX.Element {
   const { data, error, reload } = useLoad((signal) => api.listQuotas({}, { signal }), []);
-  const [change, setChange] = useState<Change>();
+  const [change, setChange, close] = useDialog<Change>(reload);
   const mayChange = useMayChange();
-  const close = () => {
-    setChange(undefined);
-    reload();
-  };
   if (data === undefined) return <LoadResult error={error} what="quotas" needs="DESCRIBE_CONFIGS on the cluster" retry={reload} />;
   return (
     <>

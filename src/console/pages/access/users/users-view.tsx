@@ -1,6 +1,5 @@
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
-import { api, useLoad } from '../../../api.ts';
+import { api, useDialog, useLoad } from '../../../api.ts';
 import { DataTable } from '../../../components/data-table.tsx';
 import { Icon } from '../../../components/icon.tsx';
 import { LoadResult } from '../../../components/load-result.tsx';
@@ -22,12 +21,8 @@ interface Change {
 export function UsersView(): JSX.Element {
   const { data, error, reload } = useLoad((signal) => api.listUsers({}, { signal }), []);
   const [search, setSearch] = useParameter('search');
-  const [change, setChange] = useState<Change>();
+  const [change, setChange, close] = useDialog<Change>(reload);
   const mayChange = useMayChange();
-  const close = () => {
-    setChange(undefined);
-    reload();
-  };
   if (data === undefined) return <LoadResult error={error} what="users" needs="DESCRIBE on the cluster" retry={reload} />;
   const users = data.users.filter(({ user }) => user.toLowerCase().includes(search.toLowerCase()));
   return (
