@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { Select } from './select.tsx';
 
 const storageKey = 'theme';
 const themes = { system: 'System theme', light: 'Light theme', dark: 'Dark theme' };
@@ -11,13 +12,5 @@ export function ThemeSwitch(): JSX.Element {
     localStorage.setItem(storageKey, theme);
     document.documentElement.dataset['theme'] = theme;
   }, [theme]);
-  return (
-    <select aria-label="Theme" value={theme} onChange={({ currentTarget }) => setTheme(currentTarget.value)}>
-      {Object.entries(themes).map(([name, title]) => (
-        <option key={name} value={name}>
-          {title}
-        </option>
-      ))}
-    </select>
-  );
+  return <Select aria-label="Theme" value={theme} options={themes} onChange={setTheme} />;
 }

@@ -5,6 +5,7 @@ import { DataTable } from '../../../components/data-table.tsx';
 import { Dialog } from '../../../components/dialog.tsx';
 import { Icon } from '../../../components/icon.tsx';
 import { hasCode, LoadResult } from '../../../components/load-result.tsx';
+import { Select } from '../../../components/select.tsx';
 import { notify } from '../../../components/toasts.tsx';
 import { formatCountOf } from '../../../format.ts';
 import { setParameters, useParameter } from '../../../router.tsx';
@@ -27,13 +28,7 @@ export function AclsView(): JSX.Element {
   return (
     <>
       <div class="toolbar access-toolbar">
-        <select aria-label="Show" value={by} onChange={({ currentTarget }) => setParameters({ by: currentTarget.value, name: '' })}>
-          {Object.entries(filters).map(([value, text]) => (
-            <option key={value} value={value}>
-              {text}
-            </option>
-          ))}
-        </select>
+        <Select aria-label="Show" value={by} options={filters} onChange={(chosen) => setParameters({ by: chosen, name: '' })} />
         {by !== '' && by !== 'cluster' && (
           <input
             type="search"

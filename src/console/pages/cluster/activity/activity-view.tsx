@@ -3,6 +3,7 @@ import { formatBytes } from '#notation';
 import { LoadResult } from '../../../components/load-result.tsx';
 import { Plot } from '../../../components/plot/lazy-plot.ts';
 import type { PlotProps } from '../../../components/plot/plot.tsx';
+import { Select } from '../../../components/select.tsx';
 import { formatByteRate, formatRate } from '../../../format.ts';
 import type { History, Measurement } from '../../../history/history.ts';
 import { PeriodSelect, secondsOf } from '../../../history/period-select.tsx';
@@ -33,10 +34,7 @@ export function ActivityView(): JSX.Element {
       {result}
       <div class="toolbar">
         <PeriodSelect seconds={seconds} onChange={setPeriod} />
-        <select aria-label="Latency" value={latency} onChange={({ currentTarget }) => setLatency(currentTarget.value)}>
-          <option value="p99">p99 latency</option>
-          <option value="p50">Median latency</option>
-        </select>
+        <Select aria-label="Latency" value={latency} options={{ p99: 'p99 latency', p50: 'Median latency' }} onChange={setLatency} />
       </div>
       <div class="activity">
         <Charts history={data} seconds={seconds} isMedian={latency === 'p50'} />
