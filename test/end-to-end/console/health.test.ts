@@ -32,6 +32,8 @@ describe.skipIf(!hasChromium)('the four reports on health', { timeout: 300_000 }
     smallDisk = mountSmallDisk(join(directory, '3'), 2 ** 30);
     brokers = await BrokerProcesses.start(3, {
       directory,
+      // faulty-disk.ts patches the sources, not the bundle.
+      program: join(import.meta.dirname, '..', '..', '..', 'src', 'main.ts'),
       args: [
         `--bucket=file://${bucket}`,
         '--config=bucket.upload.interval.ms=1000',
