@@ -21,7 +21,7 @@ export function typedCommand(
  * shell operator, a parenthesis, or two spaces.
  */
 export const suggestedCommand =
-  /(?<![^\s`"'(]|npx )kafka-lite-cluster(?= [a-z[])((?: (?:'[^'\n]*'|(?<=[ =])"[^"\n]*"|\\'|[.,](?![\s.]|$)|\.+(?=[\w/\\])|[^\s`"'()<>|.,])+)+)/g;
+  /(?<![^\s`"'(]|npx |node )kafka-lite-cluster(?= [a-z[])((?: (?:'[^'\n]*'|(?<=[ =])"[^"\n]*"|\\'|[.,](?![\s.]|$)|\.+(?=[\w/\\])|[^\s`"'()<>|.,])+)+)/g;
 
 /** The flags that select a cluster and a login, with their other names here, in Kafka's tools, rpk and kcat. */
 const connectionSpellings: Readonly<Record<string, readonly string[]>> = {

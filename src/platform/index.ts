@@ -70,6 +70,7 @@ export { NodeNetwork } from './node/network.ts';
 export { requiredNodeVersion } from './node/node-version.ts';
 export { directoryOfObjectStore, openObjectStore } from './node/object-stores/open.ts';
 export type { Environment, ObjectStoreOptions } from './node/object-stores/options.ts';
+export { openLogFile } from './node/open-log-file.ts';
 export { type LineDestination, pinoLogger, stderrAuditOutput } from './node/pino-logger.ts';
 export { nodePlatform } from './node/platform.ts';
 export { SystemRandom } from './node/random.ts';

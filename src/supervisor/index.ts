@@ -1,6 +1,7 @@
 /** Runs brokers as child processes for `up`: restarts them after crashes, limits their heap, and injects faults. */
 export { containerMemoryNotes, containerMemoryPerBroker } from './container-memory.ts';
 export { heapLimitEnvironment, restartWithHeapLimit } from './heap-limit.ts';
+export { ownCommand } from './own-command.ts';
 export { quietAuditOutput } from './quiet-audit.ts';
 export { type PlannedBroker, SupervisedBroker, superviseBrokers } from './supervised-broker.ts';
 export { SupervisorConnection } from './supervisor-connection.ts';

@@ -90,6 +90,8 @@ export class SupervisedBroker {
     const [command, ...args] = ownCommand();
     const child = spawn(command, [...args, ...this.plan.args], {
       stdio: ['ignore', 2, 2, 'ipc'],
+      // A detached `up` has no console, so Windows would show a new one for each broker.
+      windowsHide: true,
       env: { ...process.env, ...this.plan.environment },
     });
     this.#child = child;

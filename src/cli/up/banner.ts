@@ -1,9 +1,19 @@
+import { resolve } from 'node:path';
 import { formatAddress } from '#platform';
-import { quoteForShell } from '#platform/command-line.ts';
+import { commandLine, quoteForShell } from '#platform/command-line.ts';
 import type { ClusterPlan } from './up-options.ts';
 
+/** The command that stops a cluster. @param data the value of --data */
+export function downCommand(data: string | undefined): string {
+  return data === undefined ? commandLine`down` : commandLine`down --data=${resolve(data)}`;
+}
+
 /** The text that `up` prints when all brokers are ready. */
-export function readyMessage({ brokers, dataDirectory, isDurable, advertisedHost, securityFiles, bucket }: ClusterPlan): string {
+export function readyMessage(
+  { brokers, dataDirectory, isDurable, advertisedHost, securityFiles, bucket }: ClusterPlan,
+  logFile?: string,
+  stop = 'Ctrl-C',
+): string {
   const addresses = brokers.map(({ port }) => `localhost:${port}`);
   const url = `${securityFiles === undefined ? 'http' : 'https'}://${addresses[0]}`;
   const clientSettings = securityFiles?.path('clientSettings');
@@ -45,17 +55,21 @@ export function readyMessage({ brokers, dataDirectory, isDurable, advertisedHost
     `HTTP               ${url} (in a browser: the web console)`,
     `Schema registry    ${url}`,
     ...durability,
+    ...(logFile === undefined ? [] : [`Log                ${logFile}`]),
     ...(bucket === undefined ? [] : [`Bucket             ${bucket}`]),
     '',
     ...(clientSettings === undefined ? [] : [`Client settings    ${clientSettings} (${aboutSettings})`]),
     ...firstCommands,
-    'Stop               Ctrl-C',
+    `Stop               ${stop}`,
   ];
   return `\n${lines.map((line) => (line === '' ? '' : `  ${line}`)).join('\n')}\n\n`;
 }
 
 /** The ready message as one line of JSON. */
-export function readyMessageAsJson({ brokers, dataDirectory, isDurable, advertisedHost, securityFiles }: ClusterPlan): string {
+export function readyMessageAsJson(
+  { brokers, dataDirectory, isDurable, advertisedHost, securityFiles }: ClusterPlan,
+  logFile?: string,
+): string {
   const url = `${securityFiles === undefined ? 'http' : 'https'}://localhost:${brokers[0]!.port}`;
   return `${JSON.stringify({
     ready: true,
@@ -65,6 +79,7 @@ export function readyMessageAsJson({ brokers, dataDirectory, isDurable, advertis
     brokers: brokers.map(({ id, port }) => ({ id, address: `localhost:${port}` })),
     dataDirectory: dataDirectory ?? null,
     durable: isDurable,
+    logFile,
     ...(advertisedHost === undefined ? {} : { advertisedHost }),
     ...(securityFiles && { clientSettings: securityFiles.path('clientSettings') }),
   })}\n`;

@@ -5,7 +5,7 @@ import { exitCodes, exitCodesHelp } from '../exit-codes.ts';
 import type { Command } from '../parser.ts';
 import type { UpFlags } from './up-options.ts';
 
-/** Adds the `up` command. @param words the command after `--`; undefined without `--` */
+/** Adds `up` and `down`. @param words the command after `--`; undefined without `--` */
 export function addUpCommand(program: Command, words: readonly string[] | undefined): void {
   const up = program.command('up [command...]');
   addBrokerOptions(
@@ -23,11 +23,15 @@ export function addUpCommand(program: Command, words: readonly string[] | undefi
       logLevel: 'warn',
     },
   )
+    .option('--detach', 'run in the background: return when the cluster is ready, and stop it with down')
+    .option('--timeout <duration>', 'with --detach: fail if the cluster is not ready after this time', '2m')
     .option('--json', 'print one line of JSON when ready, for scripts')
     .addHelpText(
       'after',
       `
 Ctrl-C shuts down all brokers cleanly. A second Ctrl-C kills them. A broker that crashes is restarted.
+
+up --detach logs to up.log in the data directory, even with --memory. If the cluster already runs with the same flags, it succeeds.
 
 up -- COMMAND starts a cluster, runs the command with the addresses in KAFKA_BROKERS, KAFKA_BOOTSTRAP_SERVERS, KAFKA_REST_URL and
 SCHEMA_REGISTRY_URL, stops the cluster and returns the command's exit code. It uses free ports unless --port is given, and deletes the
@@ -37,32 +41,50 @@ Examples:
   kafka-lite-cluster up                                 three brokers on 8080, 8081, 8082; data in ./kafka-lite-data
   kafka-lite-cluster up --count=1 --port=9092 --memory  one broker for tests, in memory
   kafka-lite-cluster up --data=/var/lib/kafka-lite --config log.retention.ms=86400000
+  kafka-lite-cluster up --detach                        in the background, until kafka-lite-cluster down
   kafka-lite-cluster up --count=1 -- npm test           a temporary cluster for the tests
 ${exitCodesHelp({
-  0: 'clean shutdown (Ctrl-C, SIGTERM)',
+  0: 'clean shutdown (Ctrl-C, SIGTERM, down); --detach: the cluster is ready',
   3: null,
-  4: null,
+  4: '--detach: not ready within --timeout',
   126: 'up -- COMMAND: the command is not executable',
   127: 'up -- COMMAND: the command does not exist',
-  130: 'interrupted twice, or up -- COMMAND before the command ran',
-  143: 'terminated twice, or up -- COMMAND before the command ran',
+  130: 'interrupted twice, or --detach, or up -- COMMAND before the command ran',
+  143: 'terminated twice, or --detach, or up -- COMMAND before the command ran',
   N: 'up -- COMMAND: the exit code of the command, or 128 plus the number of the signal that killed it',
 })}`,
     )
     .runs(async () => {
       const { args } = up;
-      const flags = up.opts<UpFlags>();
+      const flags = up.opts<UpFlags & { timeout: string }>();
       if (args.length !== (words?.length ?? 0))
         throw new CliError(
           `up takes no arguments. To run a command with the cluster: kafka-lite-cluster up -- ${args.map((arg) => quoteForShell(hideSecret(arg))).join(' ')} (in PowerShell, write "--" with the quotes)`,
           exitCodes.usage,
         );
+      if (flags.detach ? words !== undefined : up.getOptionValueSource('timeout') !== 'default')
+        throw new CliError(flags.detach ? '--detach cannot be combined with -- COMMAND.' : '--timeout needs --detach.', exitCodes.usage);
       if (words === undefined) {
-        const { runUp } = await import('./up-command.ts');
-        return () => runUp(flags);
+        const isDetached = process.env['KAFKA_LITE_DETACHED'] !== undefined;
+        delete process.env['KAFKA_LITE_DETACHED'];
+        if (flags.detach && !isDetached) return async () => (await import('./detach.ts')).runDetach(flags);
+        return async () => (await import('./up-command.ts')).runUp(flags, isDetached);
       }
       if (words.length === 0) throw new CliError('A command is missing after --, for example: up -- npm test', exitCodes.usage);
       const { runUpWithCommand } = await import('./up-with-command.ts');
       return () => runUpWithCommand(words, flags, up.getOptionValueSource('port') !== 'default');
     });
+  program
+    .command('down')
+    .description('stop the cluster that up has started, and keep its data')
+    .option('--data <dir>', 'data directory of that cluster (default: ./kafka-lite-data)')
+    .option('--timeout <duration>', 'fail if the cluster has not stopped after this time', '1m')
+    .addHelpText(
+      'after',
+      `
+Examples:
+  kafka-lite-cluster down
+${exitCodesHelp({ 0: 'the cluster has stopped, or was not running', 3: null, 4: 'not stopped within --timeout' })}`,
+    )
+    .runs(async () => (await import('./detach.ts')).runDown);
 }

@@ -21,6 +21,7 @@ import { exitCodes } from '../exit-codes.ts';
 import { hostEnvironment } from '../host-environment.ts';
 import { explainHostError, portDenied } from '../listen-error.ts';
 import { printNotice } from '../print.ts';
+import { downCommand } from './banner.ts';
 import { checkMajority } from './check-majority.ts';
 import { choosePort } from './free-ports.ts';
 import { type ClusterPlan, planCluster, type UpFlags } from './up-options.ts';
@@ -81,7 +82,7 @@ function checkDataDirectories({ brokers, dataDirectory }: Pick<ClusterPlan, 'bro
       // The broker itself explains other errors, such as missing permissions.
       if (!(error instanceof DiskError) || error.code !== 'ELOCKED') continue;
       throw new CliError(
-        `Another cluster is running with the data in ${dataDirectory}: ${error.message}. Stop it, or start a second cluster with another --data and --port.`,
+        `Another cluster is running with the data in ${dataDirectory}: ${error.message}. Start a second cluster with another --data and --port, or stop the first: ${downCommand(dataDirectory)}`,
         exitCodes.usage,
         { cause: error },
       );

@@ -1,11 +1,12 @@
 import { expectBrokers, runsInImage, saveBrokerAddress } from '#container/status.ts';
-import { type Clock, nodePlatform, type Platform, sleep } from '#platform';
+import { type Clock, DiskError, nodePlatform, type Platform, sleep } from '#platform';
 import { commandLine } from '#platform/command-line.ts';
 import { type PlannedBroker, type SupervisedBroker, superviseBrokers } from '#supervisor';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation, printNotice } from '../print.ts';
 import { keepProcessAlive, onStopSignals } from '../signals.ts';
-import { readyMessage, readyMessageAsJson } from './banner.ts';
+import { downCommand, readyMessage, readyMessageAsJson } from './banner.ts';
+import { ControlFiles, type UpReport } from './control-files.ts';
 import { prepareCluster } from './prepare-cluster.ts';
 import type { ClusterPlan, UpFlags } from './up-options.ts';
 
@@ -15,43 +16,89 @@ const firstReportMs = 5_000;
 /** How often it repeats this. */
 const reportIntervalMs = 15_000;
 
-/** `up`: starts the brokers, restarts them after crashes, and stops them on Ctrl-C. */
-export async function runUp(flags: UpFlags): Promise<ExitCode> {
-  const platform = nodePlatform();
-  const plan = await prepareCluster(flags, platform);
-  if (runsInImage(process.env)) await reportToContainer(plan, flags, platform);
+/** The exit code of a detached `up` if another process has the lock (EX_TEMPFAIL). Only `up --detach` sees it. */
+export const lostLockCode = 75 as ExitCode;
 
-  const releaseProcess = keepProcessAlive();
+/**
+ * `up`: starts the brokers, restarts them after crashes, and stops them on Ctrl-C or `down`.
+ * @param isDetached true in the process that `up --detach` has started
+ */
+export async function runUp(flags: UpFlags, isDetached = false): Promise<ExitCode> {
+  const platform = nodePlatform();
   const { clock } = platform;
-  try {
-    return await new Promise<ExitCode>((resolve, reject) => {
-      let isStopping = false;
-      const brokers = superviseBrokers(plan.brokers, clock, {
-        note: printNotice,
-        onPermanentFailure: (failedBroker) => stop(exitCodes.usage, permanentFailureMessage(failedBroker)),
-      });
-      const stop = (code: ExitCode, reason?: string) => {
-        if (isStopping) return;
-        isStopping = true;
-        printNotice(reason ?? 'Stopping all brokers (Ctrl-C again kills them).');
-        closeBrokers(brokers, code).then(resolve, reject);
-      };
-      onStopSignals(clock, {
-        // A clean shutdown on request is a success, so the exit code is 0.
-        onFirstSignal: () => stop(exitCodes.ok),
-        onRepeatedSignal: (code) => {
-          for (const broker of brokers) broker.kill();
-          resolve(code);
-        },
-      });
-      startBrokers(plan, brokers, clock, () => isStopping).then((ready) => {
-        if (ready !== undefined && flags.json) print(readyMessageAsJson(ready));
-        else if (ready !== undefined) printExplanation(readyMessage(ready));
-      }, reject);
+  const files = new ControlFiles(flags.data, platform);
+  let brokers: SupervisedBroker[] = [];
+  let ready: UpReport['ready'];
+  let isStopping = false;
+  const ended = Promise.withResolvers<ExitCode>();
+  // A clean shutdown on request is a success, so the exit code is 0.
+  const stop = (reason = 'Stopping all brokers.', code: ExitCode = exitCodes.ok) => {
+    if (isStopping) return;
+    isStopping = true;
+    printNotice(reason);
+    closeBrokers(brokers, code).then(ended.resolve, ended.reject);
+  };
+  const report = () => {
+    const problems = brokers.filter(({ problem, isRetired }) => problem !== undefined && !isRetired).map(explainProblem);
+    return { pid: process.pid, flags, problems, ready: isStopping || problems.length > 0 ? undefined : ready };
+  };
+  const serve = () => files.serve({ isDetached, report, stop });
+  const start = async () => {
+    // With --memory, --data of a detached cluster only has the log and the control files.
+    const { data: _, ...withoutData } = flags;
+    const plan = await prepareCluster(isDetached && flags.memory ? withoutData : flags, platform);
+    if (runsInImage(process.env)) await reportToContainer(plan, flags, platform);
+    try {
+      if (!isDetached && !flags.memory) serve();
+    } catch (error) {
+      // The brokers may be able to start, for example if only their own directories are writable.
+      if (!(error instanceof DiskError)) throw error;
+      printNotice(`note: \`down\` cannot stop this cluster: ${error.message}.`);
+    }
+    brokers = superviseBrokers(plan.brokers, clock, {
+      note: printNotice,
+      onPermanentFailure: (failedBroker) => stop(permanentFailureMessage(failedBroker), exitCodes.usage),
     });
-  } finally {
-    releaseProcess();
+    onStopSignals(clock, {
+      onFirstSignal: () => stop('Stopping all brokers (Ctrl-C again kills them).'),
+      onRepeatedSignal: (code) => {
+        for (const broker of brokers) broker.kill();
+        ended.resolve(code);
+      },
+    });
+    const started = await startBrokers(plan, brokers, clock, () => isStopping);
+    if (started === undefined) return;
+    const [logFile, down] = isDetached ? [files.logFile, downCommand(flags.data)] : [];
+    ready = { text: readyMessage(started, logFile, down), json: readyMessageAsJson(started, logFile) };
+    if (!isDetached) printReady(ready, flags);
+  };
+
+  if (isDetached) {
+    const abandon = () => stop();
+    // Node keeps early messages for the first listener, but not an early disconnect.
+    if (!process.connected) return exitCodes.ok;
+    process.once('disconnect', abandon).once('message', () => process.off('disconnect', abandon));
+    try {
+      serve();
+    } catch (error) {
+      if (error instanceof DiskError && error.code === 'ELOCKED') return lostLockCode;
+      throw error;
+    }
   }
+  const releaseProcess = keepProcessAlive();
+  start().catch(ended.reject);
+  await files.recordExit(await ended.promise.catch(() => exitCodes.failed));
+  releaseProcess();
+  return ended.promise;
+}
+
+export function printReady({ text, json }: NonNullable<UpReport['ready']>, flags: UpFlags): void {
+  if (flags.json) print(json);
+  else printExplanation(text);
+}
+
+function explainProblem({ plan, problem }: SupervisedBroker): string {
+  return `Broker ${plan.id} is not ready yet: ${problem}`;
 }
 
 /** Tells the health check and the commands of this container about its brokers. */
@@ -103,7 +150,7 @@ async function untilNone(findLate: () => readonly SupervisedBroker[], clock: Clo
     const notReady = findLate();
     if (notReady.length === 0) return true;
     if (clock.monotonic() >= nextReportAt) {
-      for (const { plan, problem } of notReady) printNotice(`Broker ${plan.id} is not ready yet: ${problem}`);
+      for (const broker of notReady) printNotice(explainProblem(broker));
       nextReportAt = clock.monotonic() + reportIntervalMs;
     }
     await sleep(clock, pollIntervalMs);

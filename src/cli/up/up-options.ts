@@ -18,6 +18,7 @@ export interface UpFlags extends SharedBrokerFlags {
   count: string;
   port: string;
   json?: boolean;
+  detach?: boolean;
 }
 
 /** The cluster to be started by `up`. */

@@ -1,0 +1,100 @@
+import { resolve } from 'node:path';
+import { type DiskLock, ignoreError, inspectDirectoryLock, type Platform, readTextIfExists, sleep } from '#platform';
+import { checkFormatAndLock } from '#storage';
+import { defaultDataDirectory } from '../data-directories.ts';
+import type { ExitCode } from '../exit-codes.ts';
+import { printNotices } from '../print.ts';
+import type { UpFlags } from './up-options.ts';
+
+export const controlIntervalMs = 100;
+const maxLogBytes = 10 * 1024 * 1024;
+
+/** What a running `up` tells about itself. */
+export interface UpReport {
+  readonly pid: number;
+  readonly flags: UpFlags;
+  /** The ready message as text and as JSON; undefined while a broker is not ready. */
+  readonly ready: { readonly text: string; readonly json: string } | undefined;
+  readonly problems: readonly string[];
+}
+
+/**
+ * The files in `DATA/.up`, through which `up --detach` and `down` reach the `up` that has locked this directory. They send no signals,
+ * because a process id may be reused, and Windows has no clean signal. The path of a Unix socket would be limited to 104 bytes.
+ */
+export class ControlFiles {
+  readonly dataDirectory: string;
+  readonly logFile: string;
+  readonly #directory: string;
+  readonly #platform: Platform;
+  #lock: DiskLock | undefined;
+  #printedBytes: number;
+
+  constructor(data: string | undefined, platform: Platform) {
+    this.dataDirectory = data ?? defaultDataDirectory(platform.disk);
+    this.logFile = resolve(this.dataDirectory, 'up.log');
+    this.#directory = `${this.dataDirectory}/.up`;
+    this.#platform = platform;
+    this.#printedBytes = platform.disk.stat(this.logFile)?.size ?? 0;
+  }
+
+  /** Describes the `up` process that runs with this data; undefined if there is none. */
+  get holder(): string | undefined {
+    return this.#exists('.lock') ? inspectDirectoryLock(this.#directory).holder : undefined;
+  }
+
+  /** How the last `up` has ended. Only valid without a {@link holder}. */
+  get outcome(): ExitCode | 'killed' | 'never ran' {
+    const code = readTextIfExists(this.#platform.disk, `${this.#directory}/exit-code`);
+    return code ? (Number(code) as ExitCode) : this.#exists('.lock') ? 'killed' : 'never ran';
+  }
+
+  /** Takes the lock, and answers other commands until this process exits. @throws DiskError ELOCKED */
+  serve(up: { isDetached: boolean; report(): UpReport; stop(): void }): void {
+    const { disk, clock } = this.#platform;
+    disk.makeDirectory(this.#directory);
+    this.#lock = checkFormatAndLock(disk, this.#directory);
+    for (const name of ['stop', 'exit-code']) disk.remove(`${this.#directory}/${name}`);
+    const answer = async () => {
+      // After the deletion of its data, `down` could not find a detached cluster any more.
+      if (this.#exists('stop') || (up.isDetached && !this.#exists('.lock'))) return up.stop();
+      if (!this.#exists('report'))
+        await disk.replace(`${this.#directory}/report`, Buffer.from(JSON.stringify(up.report())), 'create-private');
+      if (!up.isDetached || (disk.stat(this.logFile)?.size ?? 0) < maxLogBytes) return;
+      // Copy and truncate, because the brokers keep the file open.
+      await disk.replace(`${this.logFile}.1`, disk.readFile(this.logFile), 'create-private').catch(ignoreError);
+      disk.open(this.logFile, 'create-private').close();
+    };
+    void (async () => {
+      for (; ; await sleep(clock, controlIntervalMs)) await answer().catch(ignoreError);
+    })();
+  }
+
+  /** Leaves the exit code for `down`. The lock ends with the process. */
+  async recordExit(code: ExitCode): Promise<void> {
+    if (this.#lock !== undefined)
+      await this.#platform.disk.replace(`${this.#directory}/exit-code`, Buffer.from(`${code}`)).catch(ignoreError);
+  }
+
+  /** Deletes the report, so that `up` writes a new one. @returns the old one. The first call may return that of a dead process */
+  takeReport(): UpReport | undefined {
+    const text = readTextIfExists(this.#platform.disk, `${this.#directory}/report`);
+    if (text !== undefined) this.#platform.disk.remove(`${this.#directory}/report`);
+    return text ? JSON.parse(text) : undefined;
+  }
+
+  requestStop(): void {
+    this.#platform.disk.append(`${this.#directory}/stop`, Buffer.alloc(0));
+  }
+
+  /** Prints on stderr what the log has got since the last call. */
+  printLog(): void {
+    const size = this.#platform.disk.stat(this.logFile)?.size ?? 0;
+    if (size > this.#printedBytes) printNotices(this.#platform.disk.readFile(this.logFile).toString('utf8', this.#printedBytes, size));
+    this.#printedBytes = size;
+  }
+
+  #exists(name: string): boolean {
+    return this.#platform.disk.stat(`${this.#directory}/${name}`) !== undefined;
+  }
+}

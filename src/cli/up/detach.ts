@@ -1,0 +1,121 @@
+/** `up --detach` and `down`. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { parseDuration } from '#notation';
+import { type Clock, inspectDirectoryLock, nodePlatform, openLogFile, sleep } from '#platform';
+import { ownCommand } from '#supervisor';
+import { CliError, UsageError } from '../cli-error.ts';
+import { checkClusterDirectory, idsWithData } from '../data-directories.ts';
+import { type ExitCode, exitCodes } from '../exit-codes.ts';
+import { printNotice } from '../print.ts';
+import { keepProcessAlive, onStopSignals } from '../signals.ts';
+import { downCommand } from './banner.ts';
+import { ControlFiles, controlIntervalMs } from './control-files.ts';
+import { lostLockCode, printReady } from './up-command.ts';
+import type { UpFlags } from './up-options.ts';
+
+/** `up --detach`: starts `up` in the background, unless it runs, and waits until the cluster is ready. A failure leaves no new process. */
+export async function runDetach(flags: UpFlags & { timeout: string }): Promise<ExitCode> {
+  const platform = nodePlatform();
+  const files = new ControlFiles(flags.data, platform);
+  const wait = startWaiting(flags.timeout, files, platform.clock);
+  checkClusterDirectory(platform.disk, files.dataDirectory);
+  platform.disk.makeDirectory(files.dataDirectory);
+  let child: ChildProcess | undefined;
+  let interruption: ExitCode | undefined;
+  onStopSignals(platform.clock, { onFirstSignal: (code) => (interruption = code), onRepeatedSignal: () => child?.kill('SIGKILL') });
+  const releaseProcess = keepProcessAlive();
+  let problems: readonly string[] = [];
+  files.takeReport();
+  try {
+    while (interruption === undefined) {
+      if (child?.exitCode === lostLockCode) child = undefined;
+      if (child !== undefined && hasEnded(child))
+        throw new CliError(`The cluster has not started. Its log is ${files.logFile}`, (child.exitCode || exitCodes.failed) as ExitCode);
+      if (child === undefined && files.holder === undefined) child = await spawnDetached(files.logFile);
+      await wait(() => `The cluster is not ready after ${flags.timeout}. ${problems.map((line) => `${line}. `).join('')}`);
+      const report = files.takeReport();
+      if (report === undefined) continue;
+      const others = findOtherFlags(flags, report.flags);
+      if (others.length > 0)
+        throw new CliError(
+          `A cluster already runs with the data in ${files.dataDirectory}, but differs in ${others.join(', ')}. Use another --data and --port, or stop it: ${downCommand(flags.data)}`,
+          exitCodes.usage,
+        );
+      problems = report.problems;
+      if (report.ready === undefined || interruption !== undefined) continue;
+      if (report.pid === child?.pid) {
+        await new Promise((resolve) => child?.send('stay', resolve));
+        child = undefined;
+      } else printNotice('note: The cluster is already running. Nothing was changed.');
+      printReady(report.ready, flags);
+      return exitCodes.ok;
+    }
+    return interruption;
+  } finally {
+    if (child?.connected) child.disconnect();
+    if (child !== undefined && !hasEnded(child)) await once(child, 'exit');
+    files.printLog();
+    releaseProcess();
+  }
+}
+
+/** `down`: asks the `up` of a data directory to stop, and waits until it has exited. @returns the exit code of that `up` */
+export async function runDown({ data, timeout }: { data?: string; timeout: string }): Promise<ExitCode> {
+  const platform = nodePlatform();
+  const files = new ControlFiles(data, platform);
+  const { dataDirectory } = files;
+  const wait = startWaiting(timeout, files, platform.clock);
+  const findBrokers = () =>
+    idsWithData(platform.disk, dataDirectory).flatMap((id) => inspectDirectoryLock(`${dataDirectory}/${id}`).holder ?? []);
+  // The brokers of a killed `up` stop by themselves.
+  const findRunning = () => files.holder ?? (files.outcome === 'killed' ? findBrokers()[0] : undefined);
+  const releaseProcess = keepProcessAlive();
+  let last: string | undefined;
+  try {
+    for (let running = findRunning(); running !== undefined; running = findRunning()) {
+      last = running;
+      files.requestStop();
+      await wait(() => `The cluster has not stopped after ${timeout}: ${running} still runs. If it hangs, kill it. `);
+    }
+  } finally {
+    releaseProcess();
+  }
+  files.printLog();
+  printNotice(last === undefined ? `No cluster of \`up\` runs with the data in ${dataDirectory}.` : 'The cluster has stopped.');
+  for (const holder of findBrokers()) printNotice(`note: A broker that runs without \`up\` was not stopped: ${holder}.`);
+  return last !== undefined && typeof files.outcome === 'number' ? files.outcome : exitCodes.ok;
+}
+
+/** Returns a function that waits for the next poll and prints the log. It throws a CliError after --timeout. @throws UsageError */
+function startWaiting(timeout: string, files: ControlFiles, clock: Clock): (explain: () => string) => Promise<void> {
+  const timeoutMs = parseDuration(timeout);
+  if (timeoutMs === undefined) throw new UsageError('--timeout', timeout, 'must be a duration, such as 30s or 5m');
+  const deadline = clock.monotonic() + timeoutMs;
+  return async (explain) => {
+    if (clock.monotonic() > deadline) throw new CliError(`${explain()}To wait longer, raise --timeout.`, exitCodes.notReady);
+    await sleep(clock, controlIntervalMs);
+    files.printLog();
+  };
+}
+
+/** Repeats this command in a session of its own, without our terminal and pipes. It stops if the channel closes before `stay`. */
+async function spawnDetached(logFile: string): Promise<ChildProcess> {
+  const [command, ...args] = ownCommand();
+  const log = openLogFile(logFile);
+  const env = { ...process.env, KAFKA_LITE_DETACHED: '1' };
+  const child = spawn(command, [...args, ...process.argv.slice(2)], { detached: true, stdio: ['ignore', log, log, 'ipc'], env });
+  await once(child, 'spawn');
+  return child;
+}
+
+function hasEnded({ exitCode, signalCode }: ChildProcess): boolean {
+  return exitCode !== null || signalCode !== null;
+}
+
+/** Names the flags with which two commands ask for different clusters. */
+function findOtherFlags(own: UpFlags, other: UpFlags): string[] {
+  return (Object.keys({ ...own, ...other }) as (keyof UpFlags)[])
+    .filter((name) => !['data', 'detach', 'json', 'timeout'].includes(name) && JSON.stringify(own[name]) !== JSON.stringify(other[name]))
+    .map((name) => `--${name.replaceAll(/[A-Z]/g, '-$&').toLowerCase()}`);
+}

@@ -1,0 +1,135 @@
+import { spawn } from 'node:child_process';
+import { appendFileSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { Program } from '#cli/testing.ts';
+import { inspectDirectoryLock } from '#platform';
+import { freePorts, isFree } from '../support/ports.ts';
+import { eventually, runCommand, temporaryDirectory } from './cluster.ts';
+
+let cwd: string;
+let data: string;
+let port: number;
+
+beforeEach(async () => {
+  cwd = temporaryDirectory();
+  data = join(cwd, 'kafka-lite-data');
+  [port] = (await freePorts(3)) as [number];
+});
+
+afterEach(async () => {
+  await run('down');
+  rmSync(cwd, { recursive: true });
+});
+
+async function finish(program: Program) {
+  return { code: await program.ended, output: program.output, errors: program.errors };
+}
+
+const run = (...args: string[]) => finish(runCommand(args, { cwd }));
+const detachArgs = (...flags: string[]) => ['up', '--detach', '--count=1', `--port=${port}`, ...flags];
+const detach = (...flags: string[]) => run(...detachArgs(...flags));
+const holderPid = (directory: string): number => JSON.parse(readFileSync(join(data, directory, '.lock-holder'), 'utf8')).pid;
+const until = (isTrue: () => boolean | Promise<boolean>) => eventually(async () => isTrue(), Boolean);
+
+async function expectStopped(): Promise<void> {
+  expect(await isFree(port)).toBe(true);
+  for (const directory of ['.up', '1'].map((name) => join(data, name)).filter(existsSync))
+    expect(inspectDirectoryLock(directory).holder).toBeUndefined();
+}
+
+test('a shell script starts a cluster, uses it and stops it, and may repeat `up --detach` and `down`', async () => {
+  const args = [join(import.meta.dirname, 'up-detach.sh'), join(import.meta.dirname, '..', '..', 'kafka-lite-cluster'), String(port)];
+
+  const { code, output, errors } = await finish(new Program('sh', args, { cwd }));
+
+  expect(code, errors).toBe(0);
+  expect(output.match(/3 brokers are ready/g)).toHaveLength(2);
+  expect(output).toContain(`localhost:${port},localhost:${port + 1},localhost:${port + 2}`);
+  expect(output).toMatch(/Log +\S+kafka-lite-data.up\.log\n.*Stop +kafka-lite-cluster down\n.*\npaid\n/s);
+  expect(errors).toMatch(/already running.*The cluster has stopped\.\nNo cluster of `up` runs/s);
+  await expectStopped();
+});
+
+test('several `up --detach` at once start one cluster, and one with other flags fails', async () => {
+  const results = await Promise.all([1, 2, 3].map(() => detach('--json')));
+
+  expect(results.map(({ code, output }) => [code, output])).toEqual(Array(3).fill([0, results[0]!.output]));
+  expect(results.filter(({ errors }) => errors.includes('already running'))).toHaveLength(2);
+  expect(await detach('--log-level=info')).toMatchObject({ code: 2, output: '', errors: expect.stringContaining('in --log-level.') });
+  expect(await isFree(port)).toBe(false);
+});
+
+test('the cluster survives a hangup of the shell that has started it', async () => {
+  const command = [process.execPath, join(import.meta.dirname, '..', '..', 'src', 'main.ts'), ...detachArgs()];
+  const shell = spawn('sh', ['-c', '"$@" && kill -HUP 0', 'sh', ...command], { cwd, detached: true, stdio: 'ignore' });
+  expect(await new Promise((resolve) => shell.on('exit', (_, signal) => resolve(signal)))).toBe('SIGHUP');
+
+  expect((await detach()).errors).toContain('already running');
+});
+
+test('a failed `up --detach` prints the reason, and leaves no process', async () => {
+  const other = createServer().listen(port, '127.0.0.1');
+  expect(await detach()).toMatchObject({ code: 1, output: '', errors: expect.stringContaining('already in use') });
+  await new Promise((resolve) => other.close(resolve));
+
+  const invalid = await detach('--config=log.retention.ms=soon');
+  expect(invalid).toMatchObject({ code: 2, errors: expect.stringContaining('log.retention.ms') });
+  expect(invalid.errors).not.toContain('already in use');
+  expect(await detach('--timeout=300ms')).toMatchObject({ code: 4, errors: expect.stringContaining('not ready after 300ms') });
+  await expectStopped();
+});
+
+test.each(['SIGINT', 'SIGKILL'] as const)('%s during `up --detach` leaves no process', async (signal) => {
+  const program = runCommand(detachArgs(), { cwd });
+  await until(() => existsSync(join(data, '.up', 'report')));
+
+  program.signal(signal);
+
+  expect(await program.ended).toBe(signal === 'SIGINT' ? 130 : signal);
+  if (signal === 'SIGKILL') await until(() => inspectDirectoryLock(join(data, '.up')).holder === undefined);
+  await expectStopped();
+});
+
+test('`down` stops an `up` in the foreground', async () => {
+  const up = runCommand(['up', '--count=1', `--port=${port}`], { cwd });
+  await up.until('is ready.');
+
+  expect((await run('down')).code).toBe(0);
+
+  await expectStopped();
+  expect(await up.ended).toBe(0);
+});
+
+test('after kill -9 of `up`, `down` waits for its broker, and spares a process with the same id', async () => {
+  await detach();
+  const [up, broker] = [holderPid('.up'), holderPid('1')];
+  const stranger = spawn('sleep', ['600']);
+  onTestFinished(() => void stranger.kill('SIGKILL'));
+  process.kill(broker, 'SIGSTOP');
+  process.kill(up, 'SIGKILL');
+  const holderFile = join(data, '.up', '.lock-holder');
+  writeFileSync(holderFile, readFileSync(holderFile, 'utf8').replace(`"pid":${up}`, `"pid":${stranger.pid}`));
+
+  const hanging = await run('down', '--timeout=300ms');
+  process.kill(broker, 'SIGCONT');
+
+  expect(hanging).toMatchObject({ code: 4, errors: expect.stringContaining(`process ${broker} `) });
+  expect((await run('down')).code).toBe(0);
+  await expectStopped();
+  expect([stranger.exitCode, stranger.signalCode]).toEqual([null, null]);
+  expect(await detach()).toMatchObject({ code: 0, errors: '' });
+  expect(await isFree(port)).toBe(false);
+});
+
+test('a detached cluster limits its private log, and stops if its directory is deleted', async () => {
+  const { logFile } = JSON.parse((await detach('--memory', `--data=${data}`, '--json')).output);
+
+  appendFileSync(logFile, Buffer.alloc(10 * 1024 * 1024, '\n'));
+  await until(() => statSync(logFile).size < 1024);
+
+  expect([logFile, `${logFile}.1`].map((path) => statSync(path).mode & 0o777)).toEqual([0o600, 0o600]);
+  rmSync(data, { recursive: true });
+  await until(() => isFree(port));
+});
