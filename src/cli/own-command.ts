@@ -47,6 +47,15 @@ export function forgetInvocation(): void {
   invocation = undefined;
 }
 
+/** The user's command with another value of a flag. Advice needs the whole command, because `npm start --flag` gives the flag to npm. */
+export function repeatCommandWith(flag: string, value: number): string {
+  const args = invocation?.args ?? [];
+  const own = beforeSeparator(args);
+  const kept = own.filter((arg, at) => arg.split('=')[0] !== flag && own[at - 1] !== flag);
+  const words = [...kept, `${flag}=${value}`, ...args.slice(own.length)];
+  return ['kafka-lite-cluster', ...words.map((word) => quoteForShell(hideSecret(word)))].join(' ');
+}
+
 /** Makes the commands of a message ready to paste: they start with {@link typedCommand}, and have the user's connection flags. */
 export function nameTypedCommand(message: string, typed: string = typedCommand()): string {
   return message.replace(suggestedCommand, (_, rest: string) => {

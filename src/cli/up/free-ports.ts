@@ -1,4 +1,4 @@
-import { findListenError, loopbackHosts, nodePlatform, type Platform } from '#platform';
+import { findListenError, loopbackHosts, maxPort, nodePlatform, type Platform } from '#platform';
 import { CliError } from '../cli-error.ts';
 import { explainHostError } from '../listen-error.ts';
 import type { UpFlags } from './up-options.ts';
@@ -16,12 +16,17 @@ export async function choosePort({ port, count, listen }: UpFlags, platform: Pla
   return port === '0' ? String(await findFreePorts(platform, Number(count) || 1, listen ?? loopbackHosts)) : port;
 }
 
-/** Finds `count` consecutive free ports and returns the first. */
-async function findFreePorts({ random, network }: Platform, count: number, hosts: readonly string[]): Promise<number> {
+/** Finds `count` consecutive free ports and returns the first. @param preferred the first port to try */
+export async function findFreePorts(
+  { random, network }: Platform,
+  count: number,
+  hosts: readonly string[],
+  preferred = Number.POSITIVE_INFINITY,
+): Promise<number> {
   const hostError = await findListenError(network, 0, hosts);
   if (hostError !== undefined) throw explainHostError(hostError, hosts) ?? hostError;
   for (let tries = 0; tries < maxAttempts; tries++) {
-    const first = minPort + random.below(endPort - minPort);
+    const first = tries === 0 && preferred + count <= maxPort ? preferred : minPort + random.below(endPort - minPort);
     const ports = Array.from({ length: count }, (_, index) => first + index);
     const problems = await Promise.all(ports.map((port) => portProblem(port, hosts)));
     if (problems.every((problem) => problem === undefined)) return first;

@@ -20,10 +20,11 @@ import { defaultDataDirectory, idsWithData } from '../data-directories.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { hostEnvironment } from '../host-environment.ts';
 import { explainHostError, portDenied } from '../listen-error.ts';
+import { repeatCommandWith } from '../own-command.ts';
 import { printNotice } from '../print.ts';
 import { downCommand } from './banner.ts';
 import { checkMajority } from './check-majority.ts';
-import { choosePort } from './free-ports.ts';
+import { choosePort, findFreePorts } from './free-ports.ts';
 import { type ClusterPlan, planCluster, type UpFlags } from './up-options.ts';
 
 /**
@@ -91,15 +92,15 @@ function checkDataDirectories({ brokers, dataDirectory }: Pick<ClusterPlan, 'bro
 }
 
 /** @throws CliError about the first port or host that a broker cannot listen on */
-async function checkPorts({ brokers, hosts }: ClusterPlan, { network }: Platform): Promise<void> {
+async function checkPorts({ brokers, hosts }: ClusterPlan, platform: Platform): Promise<void> {
   const first = brokers[0]!.port;
   for (const { id, port } of brokers) {
-    const error = await findListenError(network, port, hosts);
+    const error = await findListenError(platform.network, port, hosts);
     if (error === undefined) continue;
     const message = `--port=${first}: broker ${id} cannot use port ${port}`;
     if (error.code === 'EADDRINUSE')
       throw new CliError(
-        `${message}: already in use. Stop the other process, or choose another first port, for example --port=${first + 100}.`,
+        `${message}: already in use. Stop the other process, or use other ports: ${repeatCommandWith('--port', await findFreePorts(platform, brokers.length, hosts, first + 100))}`,
       );
     throw explainHostError(error, hosts) ?? new CliError(`${message}: ${portDenied}`);
   }
