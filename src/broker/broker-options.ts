@@ -34,6 +34,8 @@ export interface BrokerOptions {
   readonly addressNow?: (address: Address) => Address;
   /** True if the broker is not ready, and holds back its clients, until `admitClients` is called. */
   readonly awaitsInit?: boolean;
+  /** While this returns true, the broker does not log why it is not ready, because `up` prints that. */
+  readonly isStartReported?: (() => boolean) | undefined;
   /** Called when this broker must stop, because its disk failed or it detected corrupt state. */
   readonly onFatal?: (error: unknown) => void;
 }

@@ -215,6 +215,7 @@ export class Broker {
       controller,
       replicaManager,
       image,
+      isStartReported: options.isStartReported,
       ...(onFatalError && { onFatal: onFatalError }),
     });
     this.#membership = membership;

@@ -36,6 +36,7 @@ import { PartitionLogView } from './log-view.ts';
 import { checkTruncationOfCommitted } from './lost-metadata.ts';
 import { LostVoters } from './lost-voters.ts';
 import { MetadataLogWriter } from './metadata-log-writer.ts';
+import { unknownAddress } from './new-quorum.ts';
 import { type OpenedLog, openLog } from './open-log.ts';
 import { PeerRequests } from './peer-requests.ts';
 import { PendingRequests } from './pending-requests.ts';
@@ -694,7 +695,7 @@ export class Raft {
         this.#dispatch({ type: 'response', requestId, response });
       },
       (error: unknown) => {
-        this.#unreachablePeers.set(formatAddress(to), (error as Error).message);
+        if (!isSameAddress(to, unknownAddress)) this.#unreachablePeers.set(formatAddress(to), (error as Error).message);
         // The broker had no cluster id when the connection was verified, and has joined another cluster since.
         if (error instanceof KafkaError && error.errorName === 'INCONSISTENT_CLUSTER_ID') this.#options.client.renewConnections(peer);
         const refused = error instanceof NetworkError && error.code === 'ECONNREFUSED';

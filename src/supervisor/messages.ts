@@ -20,6 +20,8 @@ export type MessageToSupervisor =
 export type MessageToBroker =
   /** Shut down cleanly. A signal cannot say this on Windows, where every signal from another process kills. */
   | { readonly type: 'stop' }
+  /** `up` has finished its start, and does not print why this broker is not ready. */
+  | { readonly type: 'restarted' }
   /** Faults that the broker applies to its own network. */
   | { readonly type: 'network'; readonly delayMs: number; readonly isIsolated: boolean }
   | { readonly type: 'faults'; readonly request: number; readonly brokers: readonly (readonly [number, BrokerFaults])[] };

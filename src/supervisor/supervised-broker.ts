@@ -172,6 +172,7 @@ export class SupervisedBroker {
   async #handleMessage(message: MessageToSupervisor): Promise<void> {
     if (message.type === 'listening') {
       this.#hasListened = true;
+      if (this.#hasBeenReady) this.#send({ type: 'restarted' });
       this.#sendNetworkFaults();
       return;
     }

@@ -14,6 +14,8 @@ export class SupervisorConnection implements ClusterControls {
   readonly network: ProcessNetwork;
   /** Resolves when `up` asks this broker to stop, or has exited. */
   readonly stopRequested: Promise<void>;
+  /** True while `up` prints why this broker is not ready. */
+  reportsStart = true;
   readonly #clock: Platform['clock'];
   readonly #waiting = new Map<number, (brokers: ReadonlyMap<number, BrokerFaults>) => void>();
   #lastRequest = 0;
@@ -29,6 +31,10 @@ export class SupervisorConnection implements ClusterControls {
     process.on('SIGHUP', () => this.#send({ type: 'hangup' }));
     process.on('message', (message: MessageToBroker) => {
       if (message.type === 'stop') return stop.resolve();
+      if (message.type === 'restarted') {
+        this.reportsStart = false;
+        return;
+      }
       if (message.type === 'network') {
         this.network.delayMs = message.delayMs;
         this.network.cutConnections(() => message.isIsolated);
@@ -54,6 +60,7 @@ export class SupervisorConnection implements ClusterControls {
     let reported: string | undefined;
     for (;;) {
       const { ready, why } = status.readiness();
+      this.reportsStart &&= !ready;
       if (ready) return this.#send({ type: 'readiness' });
       const { isRetired } = status;
       const message = { type: 'readiness', problem: why, isRetired } as const;

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { rmSync } from 'node:fs';
+import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
@@ -171,8 +171,50 @@ test('if a port is in use, `up` prints an error that explains what to do, and st
   expect(await program.ended).toBe(1);
   other.close();
   expect(program.errors).toContain(`broker 2 cannot use port ${port + 1}: already in use.`);
-  expect(program.errors).toContain(`--port=${port + 100}`);
+  expect(program.errors).toMatch(/use other ports: kafka-lite-cluster up --count=3 --port=\d+\n/);
   expect(await isFree(port)).toBe(true);
+});
+
+test('if a port is in use, `npm start` suggests a whole command with free ports, which works', async () => {
+  const [port] = (await freePorts(3)) as [number];
+  const others = [port, port + 101].map((taken) =>
+    createServer()
+      .on('error', () => {})
+      .listen(taken, '127.0.0.1'),
+  );
+  const shell = (command: string) => programs[programs.push(new Program('bash', ['-c', `exec ${command}`], { cwd: root })) - 1]!;
+  const first = shell(`npm start -- --count=2 --port ${port} --memory`);
+  expect(await first.ended).toBe(1);
+
+  await shell(/use other ports: (\.\/kafka-lite-cluster up .*--memory.*)/.exec(first.errors)![1]!).until('2 brokers are ready.');
+
+  for (const other of others) other.close();
+});
+
+test('`npm start` explains that Node is too old, in a clone without dependencies', async () => {
+  const clone = newDirectory();
+  for (const name of ['package.json', 'kafka-lite-cluster']) cpSync(join(root, name), join(clone, name));
+  const pretend = `--import=data:text/javascript,Object.defineProperty(process.versions,'node',{value:'20.0.0'})`;
+  const program = new Program('bash', ['-c', expandNpmCommand('npm start')], { cwd: clone, env: { NODE_OPTIONS: pretend } });
+
+  expect(await program.ended).toBe(2);
+  expect(program.errors).toContain('needs Node 22.19 or later');
+});
+
+test('a slow start of `up` names the late brokers, without warnings about --peers', async () => {
+  const [port] = (await freePorts(3)) as [number];
+  const directory = newDirectory();
+  const hang = join(directory, 'hang.mjs');
+  writeFileSync(
+    hang,
+    `if (/--id=[23]/.test(process.argv.join())) await new Promise((resolve) => process.on('message', () => process.exit()));`,
+  );
+  const args = ['up', '--detach', '--memory', `--port=${port}`, '--timeout=12s'];
+  const program = runCommand(args, { cwd: directory, env: { NODE_OPTIONS: `--import=${hang}` } });
+
+  expect(await program.ended).toBe(4);
+  expect(program.errors).toContain('Broker 2 is not ready yet: still starting');
+  expect(program.errors).not.toMatch(/--peers|this broker is not ready/);
 });
 
 test('a second `up` with the same data fails immediately, and names the process that uses the data', async () => {

@@ -20,7 +20,7 @@ const shutdownTimeoutMs = 3000;
 const handoverTimeoutMs = 5000;
 const catchUpPollMs = 20;
 
-export interface MembershipOptions extends Pick<BrokerOptions, 'platform' | 'config' | 'onFatal'> {
+export interface MembershipOptions extends Pick<BrokerOptions, 'platform' | 'config' | 'onFatal' | 'isStartReported'> {
   readonly parts: BrokerParts;
   readonly channel: ControllerChannel;
   readonly controller: ControllerService;
@@ -203,6 +203,7 @@ export class Membership {
       clock: this.#options.platform.clock,
       log,
       readiness: () => this.status.readiness(),
+      isStartReported: this.#options.isStartReported,
       unreachablePeers: () => raft.unreachablePeers,
       trouble,
     });

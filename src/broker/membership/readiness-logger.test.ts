@@ -7,11 +7,12 @@ function startLogger() {
   const world = new SimulatedWorld({ seed: 1 });
   const lines: { fields: object; message: string }[] = [];
   const note = (fields: object, message: string) => void lines.push({ fields, message });
-  const broker = { ready: false, why: 'two brokers are missing', trouble: undefined as string | undefined };
+  const broker = { ready: false, why: 'two brokers are missing', trouble: undefined as string | undefined, isStartReported: false };
   const watch = new ReadinessLogger({
     clock: world.node('broker').platform.clock,
     log: { ...silentLogger, info: note, warn: note },
     readiness: () => broker,
+    isStartReported: () => broker.isStartReported,
     unreachablePeers: () => new Map([['b2:9092', 'ENOTFOUND']]),
     trouble: () => broker.trouble,
   });
@@ -27,6 +28,17 @@ test('a broker that is not ready logs the reason and the unreachable brokers onc
 
   await world.run({ forMs: 60_000 });
   expect(lines).toHaveLength(2);
+});
+
+test('a broker does not log why it is not ready while `up` prints that', async () => {
+  const { world, lines, broker } = startLogger();
+  broker.isStartReported = true;
+  await world.run({ forMs: 50_000 });
+  expect(lines).toEqual([]);
+
+  broker.isStartReported = false;
+  await world.run({ forMs: 5_000 });
+  expect(lines).toHaveLength(1);
 });
 
 test('a broker logs immediately when the reason why it is not ready changes, and when it becomes ready', async () => {

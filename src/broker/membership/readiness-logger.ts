@@ -8,6 +8,7 @@ export interface ReadinessLoggerOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readiness(): { ready: boolean; why: string };
+  readonly isStartReported?: (() => boolean) | undefined;
   /** Addresses of the brokers that this broker cannot reach, with the last error. */
   unreachablePeers(): ReadonlyMap<string, string>;
   /** Description of the cluster's problems; undefined if the cluster is healthy. */
@@ -46,6 +47,7 @@ export class ReadinessLogger {
       this.#checkCluster();
       return;
     }
+    if (this.#options.isStartReported?.()) return;
     const now = clock.monotonic();
     if (isFirstCheck || (this.#loggedReason?.why === why && now - this.#loggedReason.at < reasonLogIntervalMs)) return;
     this.#loggedReason = { why, at: now };

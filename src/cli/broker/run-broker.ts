@@ -222,6 +222,7 @@ function startBroker(
     certificates: certificates?.cluster,
     bucket,
     awaitsInit: init !== undefined,
+    isStartReported: () => supervisor?.reportsStart === true,
     config: {
       nodeId,
       port: settings.port,

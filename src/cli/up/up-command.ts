@@ -97,8 +97,9 @@ export function printReady({ text, json }: NonNullable<UpReport['ready']>, flags
   else printExplanation(text);
 }
 
+/** Leaves out the broker's advice about --peers, which `up` sets itself. */
 function explainProblem({ plan, problem }: SupervisedBroker): string {
-  return `Broker ${plan.id} is not ready yet: ${problem}`;
+  return `Broker ${plan.id} is not ready yet: ${problem?.replaceAll(/ in --peers| \([^()]*--peers\)|\. If [^.]*--peers/g, '')}`;
 }
 
 /** Tells the health check and the commands of this container about its brokers. */
