@@ -8,7 +8,7 @@ import { runInProcess } from './testing-in-process.ts';
  * Commands that have no --json flag. The interactive clients have a fixed output format, `test-cluster` always prints JSON, and the others
  * print only one text.
  */
-const commandsWithoutJson = ['producer', 'consumer', 'completion', 'join-token', 'backup copy', 'test-cluster'];
+const commandsWithoutJson = ['down', 'producer', 'consumer', 'completion', 'join-token', 'backup copy', 'test-cluster'];
 
 /**
  * Commands with their expected JSON on stdout, or their exit code and error message. The commands run in this order, because some need

@@ -48,6 +48,13 @@ function sendForTransaction<A extends Api>({ client }: TestCluster, api: A, requ
   });
 }
 
+test('restored brokers never report the placeholder address of the voters as unreachable', () =>
+  withOrders(1, async (old) => {
+    const { brokers } = await replace(old, 3);
+
+    expect(brokers.flatMap(({ raft }) => [...raft.unreachablePeers.keys()])).not.toContain('localhost:0');
+  }));
+
 test('a restored cluster has the topics, users and configs of the old one, but nothing of its brokers', () =>
   withOrders(3, async (old) => {
     const { client, world } = old;

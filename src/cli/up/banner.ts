@@ -1,12 +1,6 @@
-import { resolve } from 'node:path';
 import { formatAddress } from '#platform';
-import { commandLine, quoteForShell } from '#platform/command-line.ts';
+import { quoteForShell } from '#platform/command-line.ts';
 import type { ClusterPlan } from './up-options.ts';
-
-/** The command that stops a cluster. @param data the value of --data */
-export function downCommand(data: string | undefined): string {
-  return data === undefined ? commandLine`down` : commandLine`down --data=${resolve(data)}`;
-}
 
 /** The text that `up` prints when all brokers are ready. */
 export function readyMessage(

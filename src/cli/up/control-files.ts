@@ -1,13 +1,18 @@
 import { resolve } from 'node:path';
 import { type DiskLock, ignoreError, inspectDirectoryLock, type Platform, readTextIfExists, sleep } from '#platform';
+import { commandLine } from '#platform/command-line.ts';
 import { checkFormatAndLock } from '#storage';
 import { defaultDataDirectory } from '../data-directories.ts';
 import type { ExitCode } from '../exit-codes.ts';
-import { printNotices } from '../print.ts';
 import type { UpFlags } from './up-options.ts';
 
 export const controlIntervalMs = 100;
 const maxLogBytes = 10 * 1024 * 1024;
+
+/** The command that stops a cluster. @param data the value of --data */
+export function downCommand(data: string | undefined): string {
+  return data === undefined ? commandLine`down` : commandLine`down --data=${resolve(data)}`;
+}
 
 /** What a running `up` tells about itself. */
 export interface UpReport {
@@ -28,14 +33,12 @@ export class ControlFiles {
   readonly #directory: string;
   readonly #platform: Platform;
   #lock: DiskLock | undefined;
-  #printedBytes: number;
 
   constructor(data: string | undefined, platform: Platform) {
     this.dataDirectory = data ?? defaultDataDirectory(platform.disk);
     this.logFile = resolve(this.dataDirectory, 'up.log');
     this.#directory = `${this.dataDirectory}/.up`;
     this.#platform = platform;
-    this.#printedBytes = platform.disk.stat(this.logFile)?.size ?? 0;
   }
 
   /** Describes the `up` process that runs with this data; undefined if there is none. */
@@ -85,13 +88,6 @@ export class ControlFiles {
 
   requestStop(): void {
     this.#platform.disk.append(`${this.#directory}/stop`, Buffer.alloc(0));
-  }
-
-  /** Prints on stderr what the log has got since the last call. */
-  printLog(): void {
-    const size = this.#platform.disk.stat(this.logFile)?.size ?? 0;
-    if (size > this.#printedBytes) printNotices(this.#platform.disk.readFile(this.logFile).toString('utf8', this.#printedBytes, size));
-    this.#printedBytes = size;
   }
 
   #exists(name: string): boolean {

@@ -2,15 +2,14 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { parseDuration } from '#notation';
-import { type Clock, inspectDirectoryLock, nodePlatform, openLogFile, sleep } from '#platform';
+import { inspectDirectoryLock, nodePlatform, openLogFile, type Platform, sleep } from '#platform';
 import { ownCommand } from '#supervisor';
 import { CliError, UsageError } from '../cli-error.ts';
 import { checkClusterDirectory, idsWithData } from '../data-directories.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
-import { printNotice } from '../print.ts';
+import { printNotice, printNotices } from '../print.ts';
 import { keepProcessAlive, onStopSignals } from '../signals.ts';
-import { downCommand } from './banner.ts';
-import { ControlFiles, controlIntervalMs } from './control-files.ts';
+import { ControlFiles, controlIntervalMs, downCommand } from './control-files.ts';
 import { lostLockCode, printReady } from './up-command.ts';
 import type { UpFlags } from './up-options.ts';
 
@@ -18,7 +17,7 @@ import type { UpFlags } from './up-options.ts';
 export async function runDetach(flags: UpFlags & { timeout: string }): Promise<ExitCode> {
   const platform = nodePlatform();
   const files = new ControlFiles(flags.data, platform);
-  const wait = startWaiting(flags.timeout, files, platform.clock);
+  const { wait, printNewLog } = startWaiting(flags.timeout, files.logFile, platform);
   checkClusterDirectory(platform.disk, files.dataDirectory);
   platform.disk.makeDirectory(files.dataDirectory);
   let child: ChildProcess | undefined;
@@ -33,7 +32,7 @@ export async function runDetach(flags: UpFlags & { timeout: string }): Promise<E
       if (child !== undefined && hasEnded(child))
         throw new CliError(`The cluster has not started. Its log is ${files.logFile}`, (child.exitCode || exitCodes.failed) as ExitCode);
       if (child === undefined && files.holder === undefined) child = await spawnDetached(files.logFile);
-      await wait(() => `The cluster is not ready after ${flags.timeout}. ${problems.map((line) => `${line}. `).join('')}`);
+      await wait([`The cluster is not ready after ${flags.timeout}`, ...problems].join('. '));
       const report = files.takeReport();
       if (report === undefined) continue;
       const others = findOtherFlags(flags, report.flags);
@@ -55,7 +54,7 @@ export async function runDetach(flags: UpFlags & { timeout: string }): Promise<E
   } finally {
     if (child?.connected) child.disconnect();
     if (child !== undefined && !hasEnded(child)) await once(child, 'exit');
-    files.printLog();
+    printNewLog();
     releaseProcess();
   }
 }
@@ -65,7 +64,7 @@ export async function runDown({ data, timeout }: { data?: string; timeout: strin
   const platform = nodePlatform();
   const files = new ControlFiles(data, platform);
   const { dataDirectory } = files;
-  const wait = startWaiting(timeout, files, platform.clock);
+  const { wait, printNewLog } = startWaiting(timeout, files.logFile, platform);
   const findBrokers = () =>
     idsWithData(platform.disk, dataDirectory).flatMap((id) => inspectDirectoryLock(`${dataDirectory}/${id}`).holder ?? []);
   // The brokers of a killed `up` stop by themselves.
@@ -76,27 +75,34 @@ export async function runDown({ data, timeout }: { data?: string; timeout: strin
     for (let running = findRunning(); running !== undefined; running = findRunning()) {
       last = running;
       files.requestStop();
-      await wait(() => `The cluster has not stopped after ${timeout}: ${running} still runs. If it hangs, kill it. `);
+      await wait(`The cluster has not stopped after ${timeout}: ${running} still runs. If it hangs, kill it`);
     }
   } finally {
     releaseProcess();
   }
-  files.printLog();
+  printNewLog();
   printNotice(last === undefined ? `No cluster of \`up\` runs with the data in ${dataDirectory}.` : 'The cluster has stopped.');
   for (const holder of findBrokers()) printNotice(`note: A broker that runs without \`up\` was not stopped: ${holder}.`);
   return last !== undefined && typeof files.outcome === 'number' ? files.outcome : exitCodes.ok;
 }
 
-/** Returns a function that waits for the next poll and prints the log. It throws a CliError after --timeout. @throws UsageError */
-function startWaiting(timeout: string, files: ControlFiles, clock: Clock): (explain: () => string) => Promise<void> {
+/** Starts --timeout. `wait` sleeps until the next poll, and throws a CliError after the timeout. @throws UsageError */
+function startWaiting(timeout: string, logFile: string, { clock, disk }: Platform) {
   const timeoutMs = parseDuration(timeout);
   if (timeoutMs === undefined) throw new UsageError('--timeout', timeout, 'must be a duration, such as 30s or 5m');
   const deadline = clock.monotonic() + timeoutMs;
-  return async (explain) => {
-    if (clock.monotonic() > deadline) throw new CliError(`${explain()}To wait longer, raise --timeout.`, exitCodes.notReady);
-    await sleep(clock, controlIntervalMs);
-    files.printLog();
+  let printedBytes = disk.stat(logFile)?.size ?? 0;
+  const printNewLog = () => {
+    const size = disk.stat(logFile)?.size ?? 0;
+    if (size > printedBytes) printNotices(disk.readFile(logFile).toString('utf8', printedBytes, size));
+    printedBytes = size;
   };
+  const wait = async (problem: string) => {
+    if (clock.monotonic() > deadline) throw new CliError(`${problem}. To wait longer, raise --timeout.`, exitCodes.notReady);
+    await sleep(clock, controlIntervalMs);
+    printNewLog();
+  };
+  return { wait, printNewLog };
 }
 
 /** Repeats this command in a session of its own, without our terminal and pipes. It stops if the channel closes before `stay`. */

@@ -22,8 +22,8 @@ import { hostEnvironment } from '../host-environment.ts';
 import { explainHostError, portDenied } from '../listen-error.ts';
 import { repeatCommandWith } from '../own-command.ts';
 import { printNotice } from '../print.ts';
-import { downCommand } from './banner.ts';
 import { checkMajority } from './check-majority.ts';
+import { downCommand } from './control-files.ts';
 import { choosePort, findFreePorts } from './free-ports.ts';
 import { type ClusterPlan, planCluster, type UpFlags } from './up-options.ts';
 

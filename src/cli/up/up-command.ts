@@ -5,8 +5,8 @@ import { type PlannedBroker, type SupervisedBroker, superviseBrokers } from '#su
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation, printNotice } from '../print.ts';
 import { keepProcessAlive, onStopSignals } from '../signals.ts';
-import { downCommand, readyMessage, readyMessageAsJson } from './banner.ts';
-import { ControlFiles, type UpReport } from './control-files.ts';
+import { readyMessage, readyMessageAsJson } from './banner.ts';
+import { ControlFiles, downCommand, type UpReport } from './control-files.ts';
 import { prepareCluster } from './prepare-cluster.ts';
 import type { ClusterPlan, UpFlags } from './up-options.ts';
 
