@@ -286,7 +286,7 @@ export class Broker {
     const changes = new MetadataChangeCounter({ nodeId, isController });
     // Count ISR changes and elections only after this broker has registered. Before that, it replays old changes from the metadata log.
     loader.onImage((applied, delta) => {
-      if (membership.isRegisteredIn(applied)) changes.note(delta);
+      if (membership.isRegisteredIn(applied)) changes.note(delta, applied);
     });
     loader.onImage(() => status.catchUp.update());
     loader.onImage(() => backup.update());

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { MetadataDelta, PartitionImage } from '#metadata';
+import type { BrokerImage, MetadataDelta, MetadataImage, PartitionImage } from '#metadata';
 import { MetadataChangeCounter } from './metadata-change-counter.ts';
 
 type PartitionState = Pick<PartitionImage, 'leader' | 'isr'> & Partial<PartitionImage>;
@@ -9,11 +9,15 @@ function countChanges(
   isController: boolean,
   before: PartitionState | undefined,
   after: PartitionState,
+  follower: Partial<BrokerImage> = {},
 ): MetadataChangeCounter {
   const changes = new MetadataChangeCounter({ nodeId, isController: () => isController });
-  const whole = (seen: PartitionState) => ({ elr: [], leaderRecoveryState: 0, ...seen }) as unknown as PartitionImage;
+  const whole = (seen: PartitionState) => ({ replicas: [1, 2, 3], elr: [], leaderRecoveryState: 0, ...seen }) as unknown as PartitionImage;
   const changedPartitions = [{ topic: {}, partition: whole(after), before: before === undefined ? undefined : whole(before) }];
-  changes.note({ topics: { changedPartitions } } as unknown as MetadataDelta);
+  changes.note(
+    { topics: { changedPartitions } } as unknown as MetadataDelta,
+    { brokers: { get: () => follower } } as unknown as MetadataImage,
+  );
   return changes;
 }
 
@@ -36,6 +40,18 @@ describe('ISR change metrics', () => {
     { role: 'the controller of a partition without a leader', nodeId: 3, isController: true, leader: -1, counts: 1 },
   ])('$role counts $counts ISR shrinks when a replica leaves the ISR', ({ nodeId, isController, leader, counts }) => {
     expect(countChanges(nodeId, isController, { leader: 1, isr: [1, 2] }, { leader, isr: [2] }).isrShrinks).toBe(counts);
+  });
+
+  test.each([
+    { event: 'lags', after: {}, follower: {}, expected: [[3, 1]] },
+    { event: 'is fenced', after: {}, follower: { fenced: true }, expected: [] },
+    { event: 'stops', after: {}, follower: { inControlledShutdown: true }, expected: [] },
+    { event: 'is moved away', after: { replicas: [1, 2] }, follower: {}, expected: [] },
+    { event: 'leaves with a change of the leader', after: { leader: 2 }, follower: {}, expected: [] },
+  ])('a follower that $event gives the shrinks for lag $expected', ({ after, follower, expected }) => {
+    const { lagShrinks } = countChanges(1, false, { leader: 1, isr: [1, 2, 3] }, { leader: 1, isr: [1, 2], ...after }, follower);
+
+    expect([...lagShrinks]).toEqual(expected);
   });
 
   test('the creation of a partition does not count as an ISR change', () => {

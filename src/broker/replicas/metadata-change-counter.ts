@@ -1,4 +1,4 @@
-import type { MetadataDelta, PartitionImage } from '#metadata';
+import { isActive, type MetadataDelta, type MetadataImage, type PartitionImage } from '#metadata';
 
 /**
  * Counts ISR changes and leader elections for metrics. The controller counts elections. ISR changes are counted by the partition leader, or
@@ -8,6 +8,8 @@ import type { MetadataDelta, PartitionImage } from '#metadata';
 export class MetadataChangeCounter {
   isrShrinks = 0;
   isrExpands = 0;
+  /** By follower: the ISR shrinks that no stop, fence or move explains. */
+  readonly lagShrinks = new Map<number, number>();
   elections = 0;
   /** Number of unclean leader elections, which may have lost committed records. */
   uncleanElections = 0;
@@ -19,12 +21,16 @@ export class MetadataChangeCounter {
     this.#isController = options.isController;
   }
 
-  note({ topics }: MetadataDelta): void {
+  note({ topics }: MetadataDelta, { brokers }: MetadataImage): void {
     const isController = this.#isController();
     for (const { before, partition } of topics.changedPartitions) {
       if (before === undefined) continue;
       if (partition.leader === this.#nodeId || (partition.leader < 0 && isController)) this.#countIsrChange(before, partition);
       if (isController) this.#countElection(before, partition);
+      if (before.leader !== this.#nodeId || partition.leader !== this.#nodeId) continue;
+      for (const id of before.isr)
+        if (!partition.isr.includes(id) && partition.replicas.includes(id) && isActive(brokers.get(id)))
+          this.lagShrinks.set(id, (this.lagShrinks.get(id) ?? 0) + 1);
     }
   }
 

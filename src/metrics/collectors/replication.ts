@@ -45,6 +45,7 @@ const isrExpansions = defineCounter(
   [],
   'Number of ISR expansions of partitions led by this broker.',
 );
+const lagShrinks = defineCounter('kafkalite_replication_lag_shrinks_total', 'leader', ['follower'], 'ISR shrinks of a running follower.');
 const followerLagRecords = defineGauge(
   'kafkalite_replication_lag_records',
   'leader',
@@ -73,6 +74,7 @@ export function replicationCollector(): Collector {
       reassigningPartitionCount,
       isrShrinks,
       isrExpansions,
+      lagShrinks,
       followerLagRecords,
       followerLagSeconds,
     ],
@@ -93,6 +95,7 @@ async function collectReplicationMetrics(scrape: ScrapeContext): Promise<void> {
   samples.set(offlineReplicaCount, partitions.offline.size);
   samples.set(isrShrinks, telemetry.changes.isrShrinks);
   samples.set(isrExpansions, telemetry.changes.isrExpands);
+  for (const [follower, count] of telemetry.changes.lagShrinks) samples.set(lagShrinks, count, follower);
   const counts = { led: 0, under: 0, underMin: 0, atMin: 0, moving: 0, notInSync: 0 };
   for (const topic of image.topics.all()) {
     for (const each of topic.partitions) {

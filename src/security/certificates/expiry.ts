@@ -2,7 +2,7 @@ import { pluralize } from '#notation';
 
 const dayMs = 86_400_000;
 
-/** The log, /readyz and `doctor` warn this long before a certificate expires. deploy/prometheus/alerts.yml has the same value. */
+/** The log, /readyz and `doctor` warn this long before a certificate expires. */
 export const certificateWarningMs = 30 * dayMs;
 
 export const certificateAdvice =
