@@ -80,6 +80,7 @@ services:
       GF_AUTH_ANONYMOUS_ORG_ROLE: Viewer
       GF_AUTH_DISABLE_LOGIN_FORM: 'true'
       GF_SECURITY_DISABLE_INITIAL_ADMIN_CREATION: 'true'
+      GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /var/lib/grafana/dashboards/kafka-lite-cluster.json
       # Redirect requests for other host names, which a malicious web page could use (DNS rebinding).
       GF_SERVER_DOMAIN: localhost
       GF_SERVER_ENFORCE_DOMAIN: 'true'
