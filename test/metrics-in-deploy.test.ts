@@ -1,7 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { describeKind, problemKinds } from '#metadata';
 import { createCollectors, scrapeMetrics } from '#metrics';
+import { readRecording, recordedMetrics } from './campaigns/alerts/recording.ts';
+import { stories } from './campaigns/alerts/stories.ts';
 
 const root = join(import.meta.dirname, '..');
 const text = (path: string) => readFileSync(join(root, path), 'utf8');
@@ -16,6 +20,11 @@ const series = new Set(
     return type === 'summary' ? [name, `${name}_sum`, `${name}_count`] : [name];
   }),
 );
+const fromProcess = ['process_cpu_seconds_total', 'process_resident_memory_bytes', 'process_start_time_seconds'];
+
+const { groups } = parse(alerts) as { groups: { rules: { alert?: string; expr: string; labels?: { severity: string } }[] }[] };
+const rules = groups.flatMap((group) => group.rules).filter(({ alert }) => alert !== undefined);
+const { panels } = JSON.parse(dashboard) as { panels: { type: string; title: string; targets?: { expr: string }[] }[] };
 
 test('metric names are unique, and only the names of counters end with _total', () => {
   const names = definitions.map(({ name }) => name);
@@ -33,8 +42,59 @@ test.each([
   );
   expect(usedMetrics.size).toBeGreaterThan(10);
 
-  const fromProcess = ['process_cpu_seconds_total', 'process_resident_memory_bytes'];
   expect([...usedMetrics].filter((name) => !series.has(name) && !fromProcess.includes(name))).toEqual([]);
+});
+
+test.each(problemKinds)('the problem %s has one alert, with the severity of its level', (kind) => {
+  const found = rules.filter(({ expr }) => expr.startsWith(`kafkalite:problem{kind="${kind}"}`));
+
+  expect(found.map(({ labels }) => labels?.severity)).toEqual([{ fail: 'critical', warn: 'warning' }[describeKind(kind).level]]);
+});
+
+test('each other alert fires in a recorded story or in a written case', () => {
+  const recorded = Object.values(stories).flatMap((story) => story.alerts.map((alert) => `KafkaLite${alert.split(' ')[0]}`));
+  const written = text('test/compatibility/clients/prometheus/alert-cases.yml').match(/KafkaLite\w+/g)!;
+
+  const others = rules.filter(({ expr }) => !expr.startsWith('kafkalite:problem')).map(({ alert }) => alert);
+
+  expect([...recorded, ...written]).toEqual(expect.arrayContaining(others));
+});
+
+test('the recordings have the metrics of the rules, as brokers export them; else run npm run campaign alerts -- --write', () => {
+  const recorded = new Set(Object.keys(stories).flatMap((story) => [...readRecording(story).keys()]));
+
+  expect(new Set([...recorded].map((each) => each.split('{')[0]))).toEqual(recordedMetrics);
+  for (const each of recorded) {
+    const [name, ...labels] = each.match(/\w+(?=[{=])/g)!;
+    if (name === 'up' || fromProcess.includes(name)) continue;
+    const definition = definitions.find((candidate) => candidate.name === name);
+    expect(definition && ['instance', ...definition.labels], each).toEqual(expect.arrayContaining(labels));
+    if (name === 'kafkalite_problem') expect(problemKinds, each).toContain(/kind="(.*?)"/.exec(each)![1]);
+  }
+});
+
+test("the dashboard's tiles show the present, and Unknown without data", () => {
+  const tiles = panels.filter(({ type }) => type === 'stat');
+  expect(tiles.length).toBeGreaterThan(5);
+
+  const steps = expect.arrayContaining([{ color: 'text', value: null }]);
+  const defaults = { noValue: 'Unknown', thresholds: { steps } };
+  for (const tile of tiles)
+    expect(tile, tile.title).toMatchObject({ targets: [{ instant: true, range: false }], fieldConfig: { defaults } });
+});
+
+test('graphs by topic, group, API or route have a limited number of lines', () => {
+  const queries = panels.flatMap(({ type, targets = [] }) => (type === 'timeseries' ? targets.map(({ expr }) => expr) : []));
+
+  expect(queries.filter((expr) => /by \([^)]*(topic|group|api|route)/.test(expr) && !/topk\(|api=~"[\w|]+"/.test(expr))).toEqual([]);
+});
+
+test("the dashboard is Grafana's home page in compose.yaml", () => {
+  const { volumes, environment } = parse(text('compose.yaml')).services.grafana;
+
+  const [, folder] = /^(.*)\/kafka-lite-cluster\.json$/.exec(environment.GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH)!;
+
+  expect(volumes).toContain(`./deploy/grafana/dashboards:${folder}:ro`);
 });
 
 test('docs/operating/metrics.md lists exactly the alerts that are defined for Prometheus', () => {

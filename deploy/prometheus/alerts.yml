@@ -1,30 +1,217 @@
-# Alerts for a kafka-lite-cluster. docs/operating/metrics.md explains each alert and what to do.
+# Alerts for a kafka-lite-cluster. docs/operating/metrics.md says what to do about each one.
 groups:
-  - name: kafka-lite-cluster
+  # One alert for each kind of problem that /readyz, doctor and the console show. `unless` hides a mere consequence of another problem.
+  - name: kafka-lite-cluster-problems
     rules:
-      - alert: KafkaLiteBrokerDown
-        expr: up{job="kafka-lite-cluster"} == 0
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: Broker {{ $labels.instance }} does not respond
-          description: Prometheus cannot scrape the broker. It has stopped, hangs, or is unreachable.
-
-      - alert: KafkaLiteBrokerNotInService
-        expr: max by (kafka_cluster) (kafka_controller_kafkacontroller_fencedbrokercount) > 0
-        for: 2m
-        labels: { severity: warning }
-        annotations:
-          summary: '{{ $value }} brokers of {{ $labels.kafka_cluster }} are fenced'
-          description: Fenced brokers lead no partitions. The cluster tolerates fewer failures until they return.
+      # Every broker reports all problems. Ignore a broker that misses a controller which exists, because that broker is cut off.
+      - record: kafkalite:problem
+        expr: |
+          max by (kafka_cluster, kind, broker, consumergroup) (
+            kafkalite_problem unless on (kafka_cluster, instance) (
+              kafkalite_problem{kind="no-controller"} and on (kafka_cluster) kafka_controller_kafkacontroller_activecontrollercount == 1
+            )
+          )
 
       - alert: KafkaLiteNoController
-        expr: sum by (kafka_cluster) (kafka_controller_kafkacontroller_activecontrollercount) == 0
-        for: 30s
+        expr: kafkalite:problem{kind="no-controller"}
+        for: 1m
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.kafka_cluster }} has no controller'
           description: No majority of the voters is available. Until then, no leaders are elected and no topics can be created.
+
+      - alert: KafkaLiteOfflinePartitions
+        expr: kafkalite:problem{kind="offline-partitions"}
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Partitions of {{ $labels.kafka_cluster }} have no leader
+          description: Clients can neither write to them nor read from them. Run kafka-lite-cluster topic recover to see why.
+
+      - alert: KafkaLiteUnderMinIsr
+        expr: kafkalite:problem{kind="below-min-isr"}
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Partitions of {{ $labels.kafka_cluster }} reject writes with acks=all
+          description: Their ISR is smaller than min.insync.replicas.
+
+      - alert: KafkaLiteBrokerDown
+        expr: kafkalite:problem{kind="broker-down"}
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: Broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} is down
+          description: It is fenced, or does not respond to the other brokers. The cluster tolerates fewer failures until it returns.
+
+      - alert: KafkaLiteDiskTakesNoRecords
+        expr: kafkalite:problem{kind="disk-unwritable"}
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} cannot write records
+          description: Its disk is full, hangs or has failed. Partitions without other replicas reject writes.
+
+      - alert: KafkaLiteRecordsMissing
+        expr: kafkalite:problem{kind="missing-records"}
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} leads a partition, but lacks committed records
+          description: Run kafka-lite-cluster doctor.
+
+      - alert: KafkaLiteRecordsDamaged
+        expr: kafkalite:problem{kind="damaged-records"}
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: Broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} has damaged records
+          description: No replica or backup has repaired them yet. Run kafka-lite-cluster doctor.
+
+      - alert: KafkaLiteReplicaUnusable
+        expr: kafkalite:problem{kind="offline-replicas"}
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Replicas on broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} are offline
+          description: Their log is corrupt, or the disk was too full to open it.
+
+      - alert: KafkaLiteBackupStale
+        expr: kafkalite:problem{kind="backup-stale"}
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.kafka_cluster }} has no recent restore point'
+          description: New records are not in the backup, and the disks may fill up. Run kafka-lite-cluster backup status.
+
+      - alert: KafkaLiteBucketUnusable
+        expr: kafkalite:problem{kind="bucket-unusable"} unless on (kafka_cluster) kafkalite:problem{kind="backup-stale"}
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: Broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} cannot use its bucket
+          description: Run kafka-lite-cluster backup status.
+
+      - alert: KafkaLiteUnderReplicated
+        expr: kafkalite:problem{kind="under-replicated"} unless on (kafka_cluster) kafkalite:problem{kind=~"broker-down|disk-unwritable|disk-slow"}
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Partitions of {{ $labels.kafka_cluster }} are under-replicated
+          description: All brokers run, but some replicas lag behind their leaders.
+
+      - alert: KafkaLiteDiskSlow
+        expr: kafkalite:problem{kind="disk-slow"}
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} has a slow disk
+          description: Other brokers take over where they can. Check the disk and its I/O limits.
+
+      - alert: KafkaLiteDiskAlmostFull
+        expr: kafkalite:problem{kind="disk-almost-full"}
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The disk of broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} is almost full
+          description: The broker rejects records when less than 5 % and less than 256 MiB of the disk are free.
+
+      - alert: KafkaLiteClockJump
+        expr: kafkalite:problem{kind="clock-jump"}
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The clock of broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} has jumped
+          description: Run kafka-lite-cluster doctor.
+
+      - alert: KafkaLiteNotVoting
+        expr: kafkalite:problem{kind="not-voting"} unless on (kafka_cluster) kafkalite:problem{kind="broker-down"}
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} has not become a voter
+          description: The metadata quorum tolerates fewer failures. Run kafka-lite-cluster quorum describe.
+
+      - alert: KafkaLiteNoSpareVoter
+        expr: kafkalite:problem{kind="no-spare-voter"} unless on (kafka_cluster) kafkalite:problem{kind="broker-down"}
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.kafka_cluster }} loses its controller if one more voter fails'
+          description: Run at least three brokers, and three voters.
+
+      - alert: KafkaLiteReplicasShareRack
+        expr: kafkalite:problem{kind="shared-rack"}
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: Replicas of a partition in {{ $labels.kafka_cluster }} share a rack, although more racks exist
+          description: The failure of that rack can block writes. Run kafka-lite-cluster cluster balance.
+
+      - alert: KafkaLiteUnbalanced
+        expr: kafkalite:problem{kind="unbalanced"} unless on (kafka_cluster) kafkalite:problem{kind=~"broker-down|disk-unwritable|disk-slow"}
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: Some brokers of {{ $labels.kafka_cluster }} have many more replicas or leaders than others
+          description: Run kafka-lite-cluster cluster balance.
+
+      - alert: KafkaLiteBackupDamaged
+        expr: kafkalite:problem{kind="backup-damaged"}
+        labels: { severity: warning }
+        annotations:
+          summary: Objects in the backup of {{ $labels.kafka_cluster }} are missing or damaged
+          description: Some restore points are lost. Run kafka-lite-cluster backup verify to see which.
+
+      - alert: KafkaLiteCertificateExpires
+        expr: kafkalite:problem{kind="certificate-expires"}
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: A certificate of broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} expires soon, or has expired
+          description: Renew the file in ssl.keystore.location. A broker with --secure does that itself, if a broker with ca-key.pem is running.
+
+      - alert: KafkaLiteGroupBehind
+        expr: kafkalite:problem{kind="group-behind"}
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Group {{ or $labels.consumergroup "(one of many)" }} of {{ $labels.kafka_cluster }} is behind
+          description: Run kafka-lite-cluster group describe NAME to see why.
+
+      - alert: KafkaLiteHealthUnknown
+        expr: kafkalite:problem{kind="unknown"} unless on (kafka_cluster) kafkalite:problem{kind=~"no-controller|broker-down"}
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: A part of {{ $labels.kafka_cluster }} could not be checked for 30 minutes
+          description: Alerts for that part do not work. Run kafka-lite-cluster doctor.
+
+  # Brokers cannot know these problems. They need a history, or a view from outside.
+  - name: kafka-lite-cluster-observations
+    rules:
+      - alert: KafkaLiteTargetDown
+        expr: up{job="kafka-lite-cluster"} == 0 unless on (kafka_cluster) kafkalite_problem{kind="broker-down"}
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: Prometheus cannot scrape broker {{ $labels.instance }}
+          description: No other broker reports it as down. Either all brokers are down, or Prometheus cannot reach this one.
+
+      - alert: KafkaLiteBrokerRestarts
+        expr: changes(process_start_time_seconds{job="kafka-lite-cluster"}[30m]) > 3
+        labels: { severity: warning }
+        annotations:
+          summary: Broker {{ $labels.instance }} has restarted {{ $value }} times in 30 minutes
+          description: The broker's log has the reason, unless the system has killed it for lack of memory.
+
+      # One incident affects many partitions, so count how often the counter rises, not by how much.
+      - alert: KafkaLiteInSyncReplicasFlap
+        expr: max by (kafka_cluster, follower) (changes(kafkalite_replication_lag_shrinks_total[30m])) > 3
+        labels: { severity: warning }
+        annotations:
+          summary: Broker {{ $labels.follower }} of {{ $labels.kafka_cluster }} repeatedly leaves the ISR while it runs
+          description: Its network, disk or CPU is too slow.
 
       - alert: KafkaLiteSeveralControllers
         expr: sum by (kafka_cluster) (kafka_controller_kafkacontroller_activecontrollercount) > 1
@@ -34,68 +221,12 @@ groups:
           summary: '{{ $labels.kafka_cluster }} has {{ $value }} active controllers'
           description: After a network partition or a hang, an old controller can stay active for a few seconds, but not for longer.
 
-      - alert: KafkaLiteNoSpareVoter
-        expr: max by (kafka_cluster) (kafkalite_cluster_warning{kind="no-spare-voter"}) == 1
-        for: 10m
-        labels: { severity: warning }
-        annotations:
-          summary: '{{ $labels.kafka_cluster }} loses its controller if one more voter fails'
-          description: Start the voters that are down, or add brokers. If a broker will not return, run kafka-lite-cluster cluster retire ID.
-
-      - alert: KafkaLiteOfflinePartitions
-        expr: sum by (kafka_cluster) (kafka_controller_kafkacontroller_offlinepartitionscount) > 0
-        for: 30s
-        labels: { severity: critical }
-        annotations:
-          summary: '{{ $value }} partitions of {{ $labels.kafka_cluster }} have no leader'
-          description: Clients can neither write to them nor read from them. Run kafka-lite-cluster topic recover to see why.
-
-      - alert: KafkaLiteUnderMinIsr
-        expr: sum by (kafka_cluster) (kafka_server_replicamanager_underminisrpartitioncount) > 0
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: '{{ $value }} partitions of {{ $labels.kafka_cluster }} reject writes with acks=all'
-          description: Their ISR is smaller than min.insync.replicas.
-
-      - alert: KafkaLiteUnderReplicated
-        expr: sum by (kafka_cluster) (kafka_server_replicamanager_underreplicatedpartitions) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: '{{ $value }} partitions of {{ $labels.kafka_cluster }} are under-replicated'
-          description: A broker is down, or its replicas lag behind the leaders.
-
-      - alert: KafkaLiteInSyncReplicasFlap
-        expr: sum by (kafka_cluster, instance) (increase(kafka_server_replicamanager_isrshrinks_total[30m])) > 10
-        for: 10m
-        labels: { severity: warning }
-        annotations:
-          summary: Replicas repeatedly leave the ISR of partitions on {{ $labels.instance }}
-          description: The network or a disk is too slow, or a broker restarts repeatedly.
-
       - alert: KafkaLiteUncleanElection
         expr: sum by (kafka_cluster) (increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m])) > 0
         labels: { severity: critical }
         annotations:
           summary: A replica outside the ISR became a leader in {{ $labels.kafka_cluster }}
           description: An operator or unclean.leader.election.enable has allowed this. Acknowledged records may be lost.
-
-      - alert: KafkaLiteReplicasShareRack
-        expr: max by (kafka_cluster) (kafkalite_cluster_warning{kind="shared-rack"}) == 1
-        for: 30m
-        labels: { severity: warning }
-        annotations:
-          summary: Replicas of a partition in {{ $labels.kafka_cluster }} share a rack, although more racks exist
-          description: The failure of that rack can block writes. Run kafka-lite-cluster cluster balance.
-
-      - alert: KafkaLiteUnbalanced
-        expr: max by (kafka_cluster) (kafkalite_cluster_warning{kind="unbalanced"}) == 1
-        for: 30m
-        labels: { severity: warning }
-        annotations:
-          summary: Some brokers of {{ $labels.kafka_cluster }} have many more replicas or leaders than others
-          description: Run kafka-lite-cluster cluster balance.
 
       # The range bridges controller elections, which would otherwise restart the six hours.
       - alert: KafkaLiteGoalNotReached
@@ -106,72 +237,31 @@ groups:
           summary: '{{ $labels.kafka_cluster }} has not reached its goal "{{ $labels.kind }}" for six hours'
           description: The goal is blocked, or its throttle is too low. Run kafka-lite-cluster cluster status.
 
-      # This also fires if the age is missing: without a restore point, without a controller, or if no broker reports.
-      - alert: KafkaLiteBackupStale
+      - alert: KafkaLiteBackupDisabled
         expr: |
-          max by (kafka_cluster) (max_over_time(kafkalite_backup_enabled[7d])) == 1
-          unless on (kafka_cluster) (kafkalite_backup_age_seconds <= kafkalite_backup_max_age_seconds)
+          max by (kafka_cluster) (kafkalite_backup_enabled) == 0
+          and on (kafka_cluster) max_over_time(kafkalite_backup_enabled[7d]) == 1
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.kafka_cluster }} has no recent restore point'
-          description: New records are not in the backup, and the disks may fill up. Run kafka-lite-cluster backup status.
-
-      - alert: KafkaLiteBackupDamaged
-        expr: max by (kafka_cluster) (kafkalite_backup_damaged_objects) > 0
-        labels: { severity: warning }
-        annotations:
-          summary: '{{ $value }} objects in the backup of {{ $labels.kafka_cluster }} are missing or damaged'
-          description: Some restore points are lost. Run kafka-lite-cluster backup verify to see which.
-
-      - alert: KafkaLiteCertificateExpires
-        expr: kafkalite_certificate_expiry_timestamp_seconds - time() < 30 * 86400
-        for: 30m
-        labels: { severity: warning }
-        annotations:
-          summary: The certificate of listener {{ $labels.listener }} on broker {{ $labels.instance }} expires within 30 days
-          description: Renew the file in ssl.keystore.location. A broker with --secure does that itself, if a broker with ca-key.pem is running.
-
-      - alert: KafkaLiteLogDirectoryOffline
-        expr: kafka_log_logmanager_offlinelogdirectorycount > 0
-        labels: { severity: critical }
-        annotations:
-          summary: The data directory of broker {{ $labels.instance }} has failed
-          description: A write or an fsync failed. The broker no longer uses the directory.
-
-      - alert: KafkaLiteReplicaUnusable
-        expr: kafka_server_replicamanager_offlinereplicacount > 0
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: '{{ $value }} replicas on broker {{ $labels.instance }} are offline'
-          description: Their log is corrupt, or the disk was too full to open it.
-
-      - alert: KafkaLiteDiskTakesNoRecords
-        expr: kafkalite_log_directory_state{state=~"full|hung"} == 1
-        labels: { severity: critical }
-        annotations:
-          summary: Broker {{ $labels.instance }} cannot write records, its disk is {{ $labels.state }}
-          description: Other brokers lead its partitions until the disk recovers. Partitions without other replicas reject writes.
-
-      - alert: KafkaLiteDiskAlmostFull
-        expr: kafkalite_log_directory_state{state="low"} == 1
-        for: 10m
-        labels: { severity: warning }
-        annotations:
-          summary: The disk of broker {{ $labels.instance }} is almost full
-          description: The broker rejects records when less than 5 % and less than 256 MiB of the disk are free.
+          summary: '{{ $labels.kafka_cluster }} had a backup, but its brokers now run without --bucket'
+          description: New records are not in the backup.
 
       - alert: KafkaLiteDiskFillsUp
-        expr: predict_linear(kafkalite_log_directory_free_bytes[1h], 4 * 3600) < 0
+        expr: |
+          predict_linear(kafkalite_log_directory_free_bytes[1h], 4 * 3600) < 0
+          unless on (kafka_cluster, instance) kafkalite_log_directory_state{state="full"} == 1
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: The disk of broker {{ $labels.instance }} will be full within four hours
           description: The forecast uses the growth of the last hour.
 
-      - alert: KafkaLiteDiskSlow
-        expr: histogram_quantile(0.99, sum by (kafka_cluster, instance, le) (rate(kafkalite_fsync_seconds_bucket[5m]))) > 0.5
+      # The brokers compare their disks with each other. This alert also fires if all disks are slow.
+      - alert: KafkaLiteFsyncSlow
+        expr: |
+          histogram_quantile(0.99, sum by (kafka_cluster, instance, le) (rate(kafkalite_fsync_seconds_bucket[5m]))) > 0.5
+          unless on (kafka_cluster) kafkalite_problem{kind=~"disk-slow|disk-unwritable"}
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -185,24 +275,6 @@ groups:
         annotations:
           summary: The event loop of broker {{ $labels.instance }} lags by {{ $value | humanizeDuration }}
           description: The broker needs more than one CPU core, or gets less than one.
-
-      - alert: KafkaLiteLagGrows
-        expr: |
-          max by (kafka_cluster, consumergroup, topic) (deriv(kafka_consumergroup_lag_sum[10m])) > 0
-          and max by (kafka_cluster, consumergroup, topic) (kafka_consumergroup_lag_sum) > 0
-        for: 15m
-        labels: { severity: warning }
-        annotations:
-          summary: The lag of group {{ $labels.consumergroup }} in topic {{ $labels.topic }} grows
-          description: The lag grows by {{ $value | humanize }} records per second.
-
-      - alert: KafkaLiteGroupFarBehind
-        expr: max by (kafka_cluster, consumergroup) (kafka_consumergroup_group_max_lag_seconds) > 300
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: Group {{ $labels.consumergroup }} is {{ $value | humanizeDuration }} behind
-          description: This is the age of the first record that the group has not read.
 
       - alert: KafkaLiteMetricsIncomplete
         expr: kafkalite_scrape_success == 0

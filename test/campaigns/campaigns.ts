@@ -32,6 +32,10 @@ export const campaigns: NamedPrograms = {
   },
   jobs: { summary: 'pass failing jobs through work() while brokers are killed', command: ['test/campaigns/jobs/main.ts'] },
   lag: { summary: 'stage each cause of lag with each client, and check what the brokers say', command: ['test/campaigns/lag/main.ts'] },
+  alerts: {
+    summary: 'record the metrics of healthy and failing clusters, and check which alerts fire (needs root and promtool)',
+    command: ['test/campaigns/alerts/main.ts'],
+  },
   ordinary: {
     summary: 'run six clients with default settings, and check that no limit of the brokers stops them',
     command: ['test/campaigns/ordinary/main.ts'],

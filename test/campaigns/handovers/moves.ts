@@ -135,7 +135,7 @@ export class Moves implements Record<Kind, () => Promise<void>> {
 }
 
 /** Damages the first record of a log file. */
-function flipBit(path: string): void {
+export function flipBit(path: string): void {
   const [file, byte, position] = [openSync(path, 'r+'), Buffer.alloc(1), 70];
   readSync(file, byte, 0, 1, position);
   writeSync(file, Buffer.from([byte[0]! ^ 1]), 0, 1, position);

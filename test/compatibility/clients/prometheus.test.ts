@@ -12,7 +12,11 @@ import { defaultPort, PrometheusProcess, promtool, type Series } from './prometh
 import { publicAlerts, publicQueries } from './prometheus/public-queries.ts';
 
 const deployDirectory = join(import.meta.dirname, '..', '..', '..', 'deploy');
-const alertCases = join(import.meta.dirname, 'prometheus', 'alert-cases.yml');
+const dashboard = readFileSync(join(deployDirectory, 'grafana', 'dashboards', 'kafka-lite-cluster.json'), 'utf8');
+const { panels } = JSON.parse(dashboard) as { panels: { title: string; type: string; targets?: { expr: string }[] }[] };
+const dashboardQueries = panels.flatMap(({ title, type, targets = [] }) =>
+  targets.map(({ expr }) => ({ title, type, query: expr.replaceAll(/\$__(rate_interval|range)/g, '1m').replaceAll(/\$\w+/g, '.*') })),
+);
 
 /**
  * Expected warnings of promtool. They are about names that public dashboards need: gauges with the suffix _count or _sum, and gauges of the
@@ -77,17 +81,20 @@ describe.runIf(thirdParty.prometheus !== undefined)('scraping our brokers with P
 
   const firing = async (name: string) => (await prometheus.alerts()).filter((alert) => alert.name === name && alert.state === 'firing');
 
-  test('promtool accepts the shipped configuration, and each alert fires only for the problem that it describes', async () => {
+  /** The values of the dashboard's tiles, by title. A tile without a value shows "Unknown". */
+  async function readTiles(): Promise<Record<string, number | undefined>> {
+    const tiles = dashboardQueries.filter(({ type }) => type === 'stat');
+    return Object.fromEntries(await Promise.all(tiles.map(async ({ title, query }) => [title, (await prometheus.query(query))[0]?.value])));
+  }
+
+  test('promtool accepts the shipped configuration', async () => {
     for (const args of [
       ['check', 'config', 'prometheus.yml'],
       ['check', 'rules', 'alerts.yml'],
-      ['test', 'rules', alertCases],
     ]) {
       const { code, stdout, stderr } = await promtool(command, args);
       expect({ args, code, output: code === 0 ? '' : stdout + stderr }).toEqual({ args, code: 0, output: '' });
     }
-    const rules = readFileSync(join(deployDirectory, 'prometheus', 'alerts.yml'), 'utf8').match(/- alert: \w+/g)!;
-    for (const rule of rules) expect(readFileSync(alertCases, 'utf8')).toContain(`alertname="${rule.split(' ').at(-1)}"`);
   });
 
   test('promtool warns only about metric names that public dashboards need', async () => {
@@ -111,7 +118,7 @@ describe.runIf(thirdParty.prometheus !== undefined)('scraping our brokers with P
     const rules = await prometheus.rules();
     expect(rules.map(({ name }) => name).sort()).toEqual(
       readFileSync(join(deployDirectory, 'prometheus', 'alerts.yml'), 'utf8')
-        .match(/(?<=- alert: )\w+/g)!
+        .match(/(?<=- (?:alert|record): )\S+/g)!
         .sort(),
     );
     expect(rules.filter(({ lastError }) => lastError !== undefined && lastError !== '')).toEqual([]);
@@ -140,9 +147,9 @@ describe.runIf(thirdParty.prometheus !== undefined)('scraping our brokers with P
   });
 
   test('neither the shipped alerts nor those of other public projects fire for a healthy cluster', async () => {
-    const ours = (await prometheus.alerts()).map(({ name }) => name);
-    // Ignore the two alerts for trends over ten minutes or more, because this test is too short for them.
-    expect(ours.filter((name) => !/^KafkaLite(LagGrows|DiskFillsUp)$/.test(name))).toEqual([]);
+    const ours = (await prometheus.alerts()).filter(({ labels }) => labels['consumergroup'] !== 'slow').map(({ name }) => name);
+    // This test is too short for the trend of the disk. The group `slow` is behind on purpose.
+    expect(ours.filter((name) => name !== 'KafkaLiteDiskFillsUp')).toEqual([]);
     for (const alert of publicAlerts) expect([alert, await prometheus.query(alert)]).toEqual([alert, []]);
   });
 
@@ -154,15 +161,10 @@ describe.runIf(thirdParty.prometheus !== undefined)('scraping our brokers with P
   });
 
   test('Prometheus returns data for all queries of the shipped dashboard', async () => {
-    const dashboard = readFileSync(join(deployDirectory, 'grafana', 'dashboards', 'kafka-lite-cluster.json'), 'utf8');
-    const { panels } = JSON.parse(dashboard) as { panels: { title: string; targets?: { expr: string }[] }[] };
-    const queries = panels.flatMap(({ title, targets = [] }) => targets.map(({ expr }) => ({ title, expr })));
-    expect(queries.length).toBeGreaterThan(25);
+    expect(dashboardQueries.length).toBeGreaterThan(25);
 
-    for (const { title, expr } of queries) {
-      const query = expr.replaceAll('$__rate_interval', '1m').replaceAll(/\$\w+/g, '.*');
+    for (const { title, query } of dashboardQueries)
       expect([title, query, (await prometheus.query(query)).length > 0]).toEqual([title, query, true]);
-    }
   });
 
   describe.runIf(thirdParty.kafkaTools !== undefined)("metrics that Apache Kafka's tools also print", () => {
@@ -235,17 +237,16 @@ describe.runIf(thirdParty.prometheus !== undefined)('scraping our brokers with P
   test('alerts fire while a broker is down, and metrics and kafka-topics show equally many under-replicated partitions', async () => {
     const tools = thirdParty.kafkaTools === undefined ? undefined : new KafkaTools();
     const victim = 2;
-    const instance = `localhost:${brokers.port(victim)}`;
 
     await brokers.kill(victim, 'SIGKILL');
 
     await until(async () => (await firing('KafkaLiteBrokerDown')).length > 0, { forMs: 20_000 });
-    expect((await firing('KafkaLiteBrokerDown')).map(({ labels }) => [labels['instance'], labels['kafka_cluster']])).toEqual([
-      [instance, 'kafka-lite-cluster'],
+    expect((await firing('KafkaLiteBrokerDown')).map(({ labels }) => [labels['broker'], labels['kafka_cluster']])).toEqual([
+      [String(victim), 'kafka-lite-cluster'],
     ]);
-    const expected = ['KafkaLiteUnderReplicated', 'KafkaLiteBrokerNotInService'];
-    await until(async () => (await Promise.all(expected.map(firing))).every(({ length }) => length === 1), { forMs: 20_000 });
-    expect(await prometheus.value('kafka_brokers')).toBe(2);
+    await until(async () => (await prometheus.query('kafkalite:problem{kind="under-replicated"}')).length === 1, { forMs: 20_000 });
+    await until(async () => (await prometheus.query('kafka_brokers == 2')).length === 1, { forMs: 20_000 });
+    expect(await readTiles()).toMatchObject({ Health: 2, 'Brokers down': 1, Controller: 0 });
     expect(await prometheus.value('sum(kafka_controller_kafkacontroller_activecontrollercount)')).toBe(1);
     if (tools !== undefined) {
       const args = ['--bootstrap-server', brokers.bootstrap, '--describe', '--under-replicated-partitions'];
@@ -262,9 +263,24 @@ describe.runIf(thirdParty.prometheus !== undefined)('scraping our brokers with P
     brokers.startBroker(victim);
     await brokers.waitUntilReady([victim]);
 
-    const left = async () => (await Promise.all(['KafkaLiteBrokerDown', ...expected].map(firing))).flat();
+    const left = () => prometheus.query('{__name__=~"kafkalite_problem|ALERTS", kind=~"broker-down|under-replicated"}');
     await until(async () => (await left()).length === 0, { forMs: 30_000 });
     expect(await prometheus.value('kafka_brokers')).toBe(3);
     expect(await prometheus.value('sum(kafka_server_replicamanager_isrexpands_total)')).toBeGreaterThan(0);
+  });
+
+  test("the dashboard's tiles have no value for what the remaining brokers cannot know", async () => {
+    await Promise.all([2, 3].map((id) => brokers.kill(id)));
+
+    // The group `slow` may be behind by now.
+    const known = async () => ({ ...(await readTiles()), 'Groups behind': undefined });
+    await expect.poll(known).toEqual({ Health: 2, 'Brokers down': 2, Controller: 1 });
+
+    await brokers.kill(1);
+
+    await expect.poll(readTiles).toEqual({});
+    expect(await prometheus.query(dashboardQueries.find(({ title }) => title === 'Problems')!.query)).toEqual([
+      { metric: { level: 'unknown' }, value: 0 },
+    ]);
   });
 });
