@@ -14,9 +14,13 @@ export async function runInProcess(args: readonly string[]): Promise<{ code: num
     vi.spyOn(process.stdout, 'write').mockImplementation(captureTo('output')),
     vi.spyOn(process.stderr, 'write').mockImplementation(captureTo('errors')),
   ];
+  const listeners = process.stdout.listeners('error') as (() => void)[];
   try {
     return { code: await run(args), ...captured };
   } finally {
     for (const spy of spies) spy.mockRestore();
+    // A command may keep its listener until the process ends.
+    for (const added of process.stdout.listeners('error') as typeof listeners)
+      if (!listeners.includes(added)) process.stdout.off('error', added);
   }
 }

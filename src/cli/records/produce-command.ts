@@ -153,8 +153,14 @@ async function createPlainTarget(cluster: Cluster, topic: KnownTopic, plan: Prod
   const producer = new Producer({ cluster, topic, acks: plan.acks, compression: plan.compression, identity });
   const chooser = createPartitionChooser(plan, topic);
   const findPartition = createPartitionFinder(cluster, topic);
+  let hasNoted = false;
   const add = (parsed: ParsedRecord, kept?: number): undefined => {
     const { partition, record } = chooser.choose(parsed, kept);
+    const hasMoved =
+      plan.partition === undefined && (parsed.topic ?? topic.name) === topic.name && (parsed.partition ?? partition) !== partition;
+    if (hasMoved && !hasNoted)
+      printNotice(`note: A record of partition ${parsed.partition} goes to ${partition}. To prevent that, add --keep-partitions.`);
+    hasNoted ||= hasMoved;
     if (producer.add(partition, record)) chooser.moveOn();
   };
   return {

@@ -41,6 +41,8 @@ export async function runDetach(flags: UpFlags & { timeout: string }): Promise<E
           `A cluster already runs with the data in ${files.dataDirectory}, but differs in ${others.join(', ')}. Use another --data and --port, or stop it: ${downCommand(flags.data)}`,
           exitCodes.usage,
         );
+      // A new cluster logs its problems itself.
+      if (child === undefined) for (const each of report.problems) if (!problems.includes(each)) printNotice(each);
       problems = report.problems;
       if (report.ready === undefined || interruption !== undefined) continue;
       if (report.pid === child?.pid) {

@@ -138,6 +138,6 @@ test.each([false, true])('doctor advises the commands for goals unless the broke
   });
 
   const needGoals = findings.filter((finding) => /retire|cluster balance|target\.voters/.test(JSON.stringify(finding)));
-  expect(needGoals.map(({ what }) => what)).toEqual(lacksGoals ? [] : ['Observers', 'Replication factor', 'Broker 4', 'Quorum', 'Racks']);
+  expect(needGoals.map(({ what }) => what)).toEqual(lacksGoals ? [] : ['Observers', 'Replication factor', 'Broker 4', 'Racks']);
   expect(JSON.stringify(findings).includes('kafka-reassign-partitions.sh')).toBe(lacksGoals);
 });

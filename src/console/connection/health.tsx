@@ -55,7 +55,7 @@ export function Problems({ level }: { level: 'warn' | 'fail' }): JSX.Element | n
             <strong>
               <WithCode text={problem.text} />
             </strong>{' '}
-            <WithCode text={problem.advice ?? ''} /> <DetailsLink problem={problem} />
+            <WithCode text={problem.advice?.replaceAll('HOST:PORT', window.location.host) ?? ''} /> <DetailsLink problem={problem} />
           </li>
         ))}
       </ul>

@@ -72,7 +72,9 @@ const withoutController =
 
 /** Finds the problems of a cluster. Without a controller, the metadata is stale, so only the missing brokers are known. */
 export function judgeCluster({ brokers, noController, voters, partitions, layout, lacksGoals = false }: ClusterFacts): Problem[] {
-  const down = brokers.filter(({ state }) => state !== 'running').map((broker) => judgeMissingBroker(broker, lacksGoals));
+  const down = brokers
+    .filter(({ state }) => state !== 'running')
+    .map((broker) => judgeMissingBroker(broker, noController === undefined, lacksGoals));
   if (noController !== undefined)
     return [{ kind: 'no-controller', text: noController, advice: `Start a majority of the voters. ${withoutController}` }, ...down];
   const ofLayout = lacksGoals ? layout.map((each) => ({ ...each, advice: 'Move replicas with kafka-reassign-partitions.sh.' })) : layout;
@@ -80,13 +82,12 @@ export function judgeCluster({ brokers, noController, voters, partitions, layout
   return [...down, ...brokers.flatMap(judgeDisk), ...judgePartitions(partitions), ...ofQuorum, ...ofLayout];
 }
 
-function judgeMissingBroker({ id, state }: BrokerFacts, lacksGoals: boolean): Problem {
+function judgeMissingBroker({ id, state }: BrokerFacts, hasController: boolean, lacksGoals: boolean): Problem {
   const text = state === 'silent' ? `broker ${id} does not respond` : `broker ${id} is fenced: it has stopped, or is still starting`;
   const removal = lacksGoals
     ? 'use kafka-reassign-partitions.sh, and then `kafka-cluster.sh unregister`'
-    : `run \`${commandLine`cluster retire ${id} --bootstrap-server=HOST:PORT`}\``;
-  // Only a controller can retire a broker, and it would have fenced this one.
-  const advice = state === 'silent' ? 'Start it, or check its network.' : `Start it. If it will not return, ${removal}.`;
+    : `add another broker, and run \`${commandLine`cluster retire ${id} --bootstrap-server=HOST:PORT`}\``;
+  const advice = `Start it, or check its network.${hasController ? ` If it will not return, ${removal}.` : ''}`;
   return { kind: 'broker-down', broker: id, text, advice };
 }
 
@@ -145,8 +146,7 @@ export function countSpareVoters(voters: number, down: number): number {
 
 /** Says how a quorum gets a spare voter again. @param down the voters that are down */
 export function adviseOnVoters(down: readonly number[], lacksGoals: boolean): string {
-  if (down.length > 0)
-    return `Start ${formatBrokerIds(down)}.${lacksGoals ? '' : ' If a broker will not return, add another one before you retire it.'}`;
+  if (down.length > 0) return `Start ${formatBrokerIds(down)}.`;
   if (lacksGoals) return 'Run three or five controllers. To add one, use `kafka-metadata-quorum.sh add-controller`.';
   return 'Run at least three brokers. If you have them, run `kafka-lite-cluster config set broker default controller.quorum.target.voters=3 --bootstrap-server=HOST:PORT`.';
 }

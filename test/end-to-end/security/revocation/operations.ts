@@ -201,6 +201,7 @@ export const withoutRecords: readonly string[] = [
     GET /readyz/caught-up, GET /readyz/safe-to-stop, GET /openapi.json, GET /docs, GET /docs/errors, GET /console, GET /console/{path}`.split(
     /,\s+/,
   ),
+  'getHealth',
   'getHistory',
   'getBackup',
   ...`getServer getCluster listBrokers getBroker getBrokerMetrics listClients listEvents listFaults injectFaults listTopics createTopic
