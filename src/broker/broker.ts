@@ -270,6 +270,7 @@ export class Broker {
     this.health = new LocalHealth({ ...parts, nodeId, clock, replicaManager, status, image });
     const health: ClusterHealth = new ClusterHealth({
       local: this.health,
+      raft,
       status,
       clock,
       cluster: () => this.cluster,

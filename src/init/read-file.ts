@@ -1,5 +1,5 @@
 import type { Document, LineCounter } from 'yaml';
-import { decodeText } from '#notation';
+import { decodeText, namesPipe } from '#notation';
 import { DiskError } from '#platform';
 import type { Description } from './description.ts';
 import { type ReadContext, readFrom } from './read-description.ts';
@@ -12,7 +12,7 @@ const jsonNumber = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/;
 /** Reads and validates an init file. JSON needs no parser of its own, because it is valid YAML. @throws InitError with all mistakes */
 export async function readInitFile(file: string, context: ReadContext): Promise<Description> {
   // The second reader of a pipe would get an empty description.
-  if (/^\/(dev\/stdin$|dev\/fd\/|proc\/self\/fd\/)/.test(file))
+  if (namesPipe(file))
     throw new InitError([`${file}: the init file cannot be a pipe, because each start of a broker reads it again. Save it in a file.`]);
   let text: string;
   try {

@@ -85,6 +85,7 @@ export {
   AffectedPartitions,
   adviceOnDisk,
   adviseOnVoters,
+  type BrokerFacts,
   countSpareVoters,
   judgeCluster,
   judgeLayout,

@@ -27,6 +27,7 @@ export {
 } from './json-text.ts';
 export { keptPartition } from './kept-partition.ts';
 export { ascending, chunksOf, formatBrokerIds, isSameList, rotate, splitList } from './lists.ts';
+export { namesPipe } from './names-pipe.ts';
 export { type PositionSpec, parsePosition, positionSyntax } from './position.ts';
 export { parseProperties, parsePropertyValue } from './properties.ts';
 export {

@@ -14,7 +14,7 @@ test('after two of three brokers were killed, the remaining broker reports that 
 
   const trouble = await eventually(
     async () => String(((await (await fetch(brokers.url(left, '/readyz'))).json()) as { trouble?: string }).trouble),
-    (response) => response !== 'undefined' && response !== 'null',
+    (response) => response.includes('controller'),
   );
   expect(trouble).toContain('the cluster has no controller');
 });

@@ -61,7 +61,7 @@ export interface Activity {
 /** Builds the reports and the history of a broker. Call it after all other features, because it reports on them. */
 export function createActivity(
   { platform }: BrokerOptions,
-  { log, configs, servers, problems, client }: BrokerParts,
+  { log, configs, servers, problems, client, raft }: BrokerParts,
   { cluster, groupHistories, ...sources }: ActivityDependencies,
 ): Activity {
   const { clock } = platform;
@@ -69,7 +69,7 @@ export function createActivity(
   const memoryLimitBytes = resolveBrokerMemory(configs.broker(emptyImage, 'memory.max.bytes'), platform.memoryBytes);
   const history = new BrokerHistory(clock, () => readBrokerCounters(telemetry));
   const reports = new BrokerActivity({ ...sources, clock, servers, memoryLimitBytes, problems, history });
-  const readReport = createReportReader({ cluster, activity: reports, client });
+  const readReport = createReportReader({ cluster, activity: reports, client, raft });
   const sampler = new HistorySampler({ telemetry, cluster, log, broker: history, groups: groupHistories, readReport });
   return { reports, readReport, sampler };
 }

@@ -1,5 +1,6 @@
 import { KafkaError } from '#protocol';
 import { type ActivityReports, brokerReport } from '#protocol/extensions/broker-report.ts';
+import type { Raft } from '#raft';
 import type { PeerClient } from '#transport';
 import type { LocalCluster } from '../requests/local-cluster.ts';
 import type { ReportSource } from './activity.ts';
@@ -21,14 +22,16 @@ export function createReportReader({
   cluster,
   activity,
   client,
+  raft,
 }: {
   cluster: LocalCluster;
   activity: ReportSource;
   client: PeerClient;
+  raft: Pick<Raft, 'voters'>;
 }): ReportReader {
   return async (id, name, query) => {
     if (id === cluster.nodeId) return activity.report(name, query);
-    const address = cluster.addressOf(id);
+    const address = cluster.addressOf(id) ?? raft.voters.find((voter) => voter.id === id)?.address;
     if (address === undefined) throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${id} is not registered`);
     const request = { name, query: Buffer.from(JSON.stringify(query)) };
     const { errorCode, errorMessage, report } = await client.send({ id, address }, brokerReport, request, {

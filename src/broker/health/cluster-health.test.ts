@@ -7,7 +7,7 @@ import { ClusterHealth, type ClusterHealthOptions } from './cluster-health.ts';
 const damage: Problem = { kind: 'damaged-records', broker: 2, text: 'damage' };
 
 /** The verdict of broker 1 in a cluster of two brokers. @param report what broker 2 answers */
-function createHealth(report: () => Promise<Problem[]>, { own = [] as Problem[], controllerId = 1 } = {}) {
+function createHealth(report: () => Promise<Problem[]>, { voters = [] as object[], own = [] as Problem[], controllerId = 1 } = {}) {
   const clock = new NodeClock();
   const time = { skippedMs: 0 };
   const monotonic = clock.monotonic.bind(clock);
@@ -17,8 +17,9 @@ function createHealth(report: () => Promise<Problem[]>, { own = [] as Problem[],
   const health = new ClusterHealth({
     clock,
     readReport,
+    raft: { voters },
     hasGroups: () => false,
-    cluster: () => ({ nodeId: 1, metadata: { brokers: { all: () => brokers } } }),
+    cluster: () => ({ nodeId: 1, metadata: { brokers: { all: () => brokers, get: (id: number) => brokers[id - 1] } } }),
     status: { findController: () => ({ state: 'found', id: controllerId }) },
     local: { ofBroker: () => own, ofCluster: (silent: number[]) => silent.map((broker) => ({ kind: 'broker-down', broker })) },
   } as unknown as ClusterHealthOptions);
@@ -35,6 +36,12 @@ test.each([
   { error: new KafkaError('INVALID_REQUEST', 'an older version has no such report'), kind: 'unknown' },
 ])('a broker that gives no report is $kind after $error.name', async ({ error, kind }) => {
   expect(await createHealth(() => Promise.reject(error)).read()).toMatchObject([{ kind, broker: 2 }]);
+});
+
+test('a voter that is only a controller is asked too', async () => {
+  const { read } = createHealth(() => Promise.reject(new NetworkError('ECONNREFUSED', 'refused')), { voters: [{ id: 2 }, { id: 9 }] });
+
+  expect(await read()).toMatchObject([{ broker: 2 }, { broker: 9 }]);
 });
 
 test('a probe does not wait for a broker that hangs, and gets its late answer with the next request', async () => {

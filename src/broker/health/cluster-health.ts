@@ -1,7 +1,8 @@
-import { type BrokerImage, mergeProblems, type Problem, withoutNames } from '#metadata';
+import { mergeProblems, type Problem, withoutNames } from '#metadata';
 import { type Clock, getOrInsert, NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
 import { describeHealth } from '#protocol/extensions/describe-health.ts';
+import type { Raft } from '#raft';
 import type { ReportReader } from '../activity/report-request.ts';
 import type { BrokerStatus } from '../membership/broker-status.ts';
 import { handler } from '../requests/handler.ts';
@@ -17,7 +18,11 @@ const groupIntervalMs = 5_000;
 const groupWaitMs = 500;
 const brokerWaitMs = 2_000;
 
+/** A registered broker, or a voter that is only a controller. */
+type Node = { readonly id: number; readonly fenced?: boolean };
+
 export interface ClusterHealthOptions {
+  readonly raft: Pick<Raft, 'voters'>;
   readonly local: LocalHealth;
   readonly status: Pick<BrokerStatus, 'findController'>;
   readonly clock: Clock;
@@ -34,7 +39,7 @@ export class ClusterHealth implements HealthSource {
   readonly #options: ClusterHealthOptions;
   readonly #groups: RecentAnswer<Problem[]>;
   /** A broker that restarts or is unfenced gets a new image, so its earlier answer no longer counts. */
-  readonly #reports = new WeakMap<BrokerImage, RecentAnswer<readonly Problem[]>>();
+  readonly #reports = new WeakMap<Node, RecentAnswer<readonly Problem[]>>();
 
   constructor(options: ClusterHealthOptions) {
     this.#options = options;
@@ -46,9 +51,11 @@ export class ClusterHealth implements HealthSource {
   }
 
   async read(waitMs = brokerWaitMs): Promise<{ controllerId: number | null; problems: Problem[] }> {
-    const { local, status } = this.#options;
+    const { local, status, raft } = this.#options;
     const cluster = this.#options.cluster();
-    const others = cluster.metadata.brokers.all().filter(({ id }) => id !== cluster.nodeId);
+    const { brokers } = cluster.metadata;
+    const controllers = raft.voters.filter(({ id, awaited }) => !awaited && brokers.get(id) === undefined);
+    const others = [...brokers.all(), ...controllers].filter(({ id }) => id !== cluster.nodeId);
     const [own, reports] = await Promise.all([this.report(waitMs), Promise.all(others.map((broker) => this.#ask(broker, waitMs)))]);
     const controller = status.findController();
     const controllerId = controller.state === 'found' ? controller.id : null;
@@ -65,7 +72,7 @@ export class ClusterHealth implements HealthSource {
     return [...local.ofBroker(), ...(ofGroups ?? [{ kind: 'unknown', broker, text: `broker ${broker} is still checking its groups` }])];
   }
 
-  async #ask(broker: BrokerImage, waitMs: number): Promise<{ id: number; problems: readonly Problem[]; isSilent?: boolean }> {
+  async #ask(broker: Node, waitMs: number): Promise<{ id: number; problems: readonly Problem[]; isSilent?: boolean }> {
     const { clock, readReport } = this.#options;
     const { id, fenced } = broker;
     const create = () => new RecentAnswer(clock, brokerIntervalMs, () => readReport(id, 'problems', {}) as Promise<Problem[]>);

@@ -1,6 +1,7 @@
 import {
   adviceOnDisk,
   areAllDirectoriesCordoned,
+  type BrokerFacts,
   currentLayout,
   describeTrouble,
   type EffectiveConfigs,
@@ -54,21 +55,32 @@ export class LocalHealth {
     return describeTrouble(mergeProblems([own, this.ofCluster([])]));
   }
 
-  /** @param silent the brokers that have not responded to this one */
+  /** @param silent the brokers and voters that have not responded to this one */
   ofCluster(silent: readonly number[]): Problem[] {
     const { raft, status } = this.#options;
     const image = this.#options.image();
     const controller = status.findController();
     if (controller.state === 'unknown') return [{ kind: 'unknown', text: controller.why }];
+    const silentControllers = silent.flatMap((id): BrokerFacts[] =>
+      image.brokers.get(id) ? [] : [{ id, state: 'silent', isCordoned: false, hasSlowDisk: false }],
+    );
     const problems = judgeCluster({
-      brokers: image.brokers.all().map((broker) => ({
-        id: broker.id,
-        state: broker.fenced ? 'fenced' : silent.includes(broker.id) ? 'silent' : 'running',
-        isCordoned: areAllDirectoriesCordoned(broker),
-        hasSlowDisk: broker.hasSlowDisk,
-      })),
+      brokers: [
+        ...image.brokers.all().map(
+          (broker): BrokerFacts => ({
+            id: broker.id,
+            state: broker.fenced ? 'fenced' : silent.includes(broker.id) ? 'silent' : 'running',
+            isCordoned: areAllDirectoriesCordoned(broker),
+            hasSlowDisk: broker.hasSlowDisk,
+          }),
+        ),
+        ...silentControllers,
+      ],
       noController: controller.state === 'missing' ? controller.why : undefined,
-      voters: { count: raft.committedVoters.length, down: findDownVoters(raft, image) },
+      voters: {
+        count: raft.committedVoters.length,
+        down: findDownVoters({ committedVoters: raft.committedVoters, silentVoters: [...raft.silentVoters, ...silent] }, image),
+      },
       partitions: this.#checkPartitions(image),
       layout: this.#judgeLayout(image),
     });

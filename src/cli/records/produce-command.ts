@@ -8,7 +8,7 @@ import {
   Partitioner,
   Producer,
 } from '#client';
-import { formatBytes, pluralize } from '#notation';
+import { formatBytes, originOfDeadLetter, pluralize } from '#notation';
 import { awaitLater, describeStandardInput, nodePlatform, resultWithin, silentLogger } from '#platform';
 import { commandLine } from '#platform/command-line.ts';
 import type { RecordInput } from '#protocol';
@@ -165,9 +165,14 @@ async function createPlainTarget(cluster: Cluster, topic: KnownTopic, plan: Prod
   };
   return {
     add(parsed) {
-      const isResent = parsed.topic === topic.name && plan.partition === undefined && !plan.keepPartitions;
-      if (!isResent || parsed.partition === undefined || parsed.sourceOffset === undefined) return add(parsed);
-      return findPartition(parsed.partition, parsed.sourceOffset, parsed.key ?? plan.key ?? null).then((kept) => add(parsed, kept));
+      if (plan.partition !== undefined || plan.keepPartitions) return add(parsed);
+      const headers = parsed.topic === topic.name ? [] : (parsed.headers ?? []);
+      const origin = originOfDeadLetter(headers.map(({ key, value }) => [key, typeof value === 'string' ? Buffer.from(value) : value])) ?? {
+        ...parsed,
+        offset: parsed.sourceOffset,
+      };
+      if (origin.topic !== topic.name || origin.partition === undefined || origin.offset === undefined) return add(parsed);
+      return findPartition(origin.partition, origin.offset, parsed.key ?? plan.key ?? null).then((kept) => add(parsed, kept));
     },
     waitForSpace: () => producer.waitForSpace(),
     commitIfDue: () => undefined,

@@ -60,6 +60,17 @@ describe('produce and consume with a running broker', { timeout: 60_000 }, () =>
       { ...original, value: 'other topic', topic: 'orders' },
       { ...original, value: 'other cluster', partition: 4, offset: 70 },
       { ...original, value: 'no such partition', partition: 6 },
+      {
+        ...original,
+        value: 'dead letter',
+        topic: 'prices.DLT',
+        partition: 0,
+        headers: [
+          ['__connect.errors.topic', 'prices'],
+          ['__connect.errors.partition', '3'],
+          ['__connect.errors.offset', '0'],
+        ],
+      },
     ];
 
     await run(asNdjson(copies), 'produce', 'prices', '-i', 'ndjson');
@@ -75,6 +86,7 @@ describe('produce and consume with a running broker', { timeout: 60_000 }, () =>
       'other topic': cake,
       'other cluster': cake,
       'no such partition': cake,
+      'dead letter': 3,
       chosen: 4,
     });
   });

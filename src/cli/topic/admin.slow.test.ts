@@ -161,7 +161,7 @@ describe('admin commands with a running broker', { timeout: 60_000 }, () => {
     expect(errors).toBe('');
     expect(output).toMatch(/^ok {4}Broker 1: reachable at localhost:\d+$/m);
     expect(output).toMatch(/^ok {4}Controller: broker 1$/m);
-    expect(output).toMatch(/^warn {2}Quorum: 1 voter/m);
+    expect(output).toMatch(/^note {2}Quorum: 1 voter/m);
     expect(output).toMatch(/^ok {4}Clocks: /m);
     expect(output).toMatch(/^ok {4}Partitions: \d+, all with a leader/m);
     const byEnvironment = runMain(['doctor'], { env: { KAFKA_BOOTSTRAP_SERVERS: server.split('=')[1] } });

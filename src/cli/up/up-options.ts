@@ -1,4 +1,5 @@
 import type { EnvironmentSettings } from '#container';
+import { namesPipe } from '#notation';
 import { type Disk, loopbackHosts, maxPort } from '#platform';
 import { commandLine } from '#platform/command-line.ts';
 import type { SecurityFiles } from '#security';
@@ -58,6 +59,8 @@ export function planCluster(flags: UpFlags, disk: Disk, environment: Environment
     throw new UsageError('--data', flags.data, 'cannot be combined with --memory', 'Remove one of the two');
   }
   parseLogLevel(flags.logLevel);
+  if (flags.properties !== undefined && namesPipe(flags.properties))
+    throw new UsageError('--properties', flags.properties, 'cannot be a pipe, because each broker reads it again', 'Save it in a file');
   const { settings } = readSettings(disk, { file: flags.properties, flags: flags.config ?? [], environment });
 
   if (flags.isForTests && !settings.has('test.timing.enable'))

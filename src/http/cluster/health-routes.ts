@@ -8,7 +8,7 @@ import type { BrokerInfo } from '../backend.ts';
 import { HttpProblem } from '../errors/problem.ts';
 import { parseWait } from '../records/wait-parameter.ts';
 import { originalApi } from '../route/apis.ts';
-import { notReadyError, type RouteContext } from '../route/context.ts';
+import { notReadyError, type RouteContext, waitUntilReady } from '../route/context.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { nullable, oneOf, text } from '../route/schemas.ts';
 
@@ -48,8 +48,16 @@ export const healthRoutes: readonly Route[] = [
       hasNames: Type.Boolean({ description: 'False without DESCRIBE on the cluster. The problems then omit names' }),
       problems: Type.Array(ProblemSchema, { description: 'The worst come first' }),
     }),
-    async handle(_, { cluster }) {
-      const { controllerId, hasNames, problems } = await readHealth(cluster);
+    worksWithoutController: true,
+    async handle(_, context) {
+      const { cluster, broker, server } = context;
+      // A broker that has restarted alone serves no requests, and may not know the ACLs yet.
+      const own = server.readiness().ready ? [] : ((await broker?.readHealth(probeWaitMs))?.problems ?? []);
+      const isAlone = own.some(({ kind }) => kind === 'no-controller');
+      if (!isAlone) await waitUntilReady(context);
+      const { controllerId, hasNames, problems } = isAlone
+        ? { controllerId: null, hasNames: false, problems: withoutNames(own) }
+        : await readHealth(cluster);
       return { level: levelOf(problems), controller: controllerId, hasNames, problems: problems.map(problemToJson) };
     },
   }),
@@ -72,13 +80,15 @@ export const healthRoutes: readonly Route[] = [
     async handle(_, context) {
       const { server, broker } = context;
       const { ready, why } = server.readiness();
-      if (!ready) throw notReadyError(why);
+      if (!ready && broker === undefined) throw notReadyError(why);
       const health = {
         ...(broker && { broker: broker.id }),
         clusterId: server.clusterId() ?? null,
-        ...(broker === undefined ? { trouble: null } : verdictToJson(await broker.readHealth(probeWaitMs), maySeeTopicNames(context))),
+        ...(broker === undefined
+          ? { trouble: null }
+          : verdictToJson(await broker.readHealth(probeWaitMs), ready && maySeeTopicNames(context))),
       };
-      const failure = broker?.findProbeFailure();
+      const failure = ready ? broker?.findProbeFailure() : { status: 'not-ready', why };
       if (failure !== undefined) throw new HttpProblem(503, 'NOT_READY', failure.why, { details: { status: failure.status, ...health } });
       return { status: 'ready', ...health };
     },
