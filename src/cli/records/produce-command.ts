@@ -3,13 +3,14 @@ import {
   createPartitionFinder,
   ExactCopy,
   type KnownTopic,
+  lookUpTopic,
   newIdentity,
   type ParsedRecord,
   Partitioner,
   Producer,
 } from '#client';
 import { formatBytes, originOfDeadLetter, pluralize } from '#notation';
-import { awaitLater, describeStandardInput, nodePlatform, resultWithin, silentLogger } from '#platform';
+import { awaitLater, describeStandardInput, getOrInsert, ignoreError, nodePlatform, resultWithin, silentLogger } from '#platform';
 import { commandLine } from '#platform/command-line.ts';
 import type { RecordInput } from '#protocol';
 import { CliError, UsageError } from '../cli-error.ts';
@@ -152,7 +153,11 @@ async function createPlainTarget(cluster: Cluster, topic: KnownTopic, plan: Prod
   const identity = plan.isIdempotent ? await newIdentity(cluster) : undefined;
   const producer = new Producer({ cluster, topic, acks: plan.acks, compression: plan.compression, identity });
   const chooser = createPartitionChooser(plan, topic);
-  const findPartition = createPartitionFinder(cluster, topic);
+  const finders = new Map<string, Promise<ReturnType<typeof createPartitionFinder> | undefined>>();
+  const finderOf = (name: string) =>
+    getOrInsert(finders, name, () =>
+      lookUpTopic(cluster, name).then((source) => source && createPartitionFinder(cluster, source), ignoreError),
+    );
   let hasNoted = false;
   const add = (parsed: ParsedRecord, kept?: number): undefined => {
     const { partition, record } = chooser.choose(parsed, kept);
@@ -165,14 +170,18 @@ async function createPlainTarget(cluster: Cluster, topic: KnownTopic, plan: Prod
   };
   return {
     add(parsed) {
-      if (plan.partition !== undefined || plan.keepPartitions) return add(parsed);
-      const headers = parsed.topic === topic.name ? [] : (parsed.headers ?? []);
-      const origin = originOfDeadLetter(headers.map(({ key, value }) => [key, typeof value === 'string' ? Buffer.from(value) : value])) ?? {
-        ...parsed,
-        offset: parsed.sourceOffset,
-      };
-      if (origin.topic !== topic.name || origin.partition === undefined || origin.offset === undefined) return add(parsed);
-      return findPartition(origin.partition, origin.offset, parsed.key ?? plan.key ?? null).then((kept) => add(parsed, kept));
+      const { topic: source, partition: from, sourceOffset } = parsed;
+      if (plan.partition !== undefined || plan.keepPartitions || source === undefined || from === undefined || sourceOffset === undefined)
+        return add(parsed);
+      const headers = (parsed.headers ?? []).map(
+        ({ key, value }) => [key, typeof value === 'string' ? Buffer.from(value) : value] as const,
+      );
+      const origin = source === topic.name ? parsed : originOfDeadLetter(headers);
+      if (origin?.topic !== topic.name || !(origin.partition! < topic.partitions.length)) return add(parsed);
+      // The key is unchanged if it is still found where the record was read.
+      return finderOf(source)
+        .then((find) => find?.(from, sourceOffset, parsed.key ?? plan.key ?? null))
+        .then((found) => add(parsed, found === undefined ? undefined : origin.partition));
     },
     waitForSpace: () => producer.waitForSpace(),
     commitIfDue: () => undefined,

@@ -54,6 +54,8 @@ describe('produce and consume with a running broker', { timeout: 60_000 }, () =>
     await run('', 'topic', 'create', 'prices', '--partitions=6');
     await run('old', 'produce', 'prices', '-k', 'cake', '-p', '3');
     const [original] = parseLines((await run('', 'consume', 'prices', '-e', '-o', 'ndjson')).output);
+    await run('', 'topic', 'create', 'prices.DLT');
+    await run('failed', 'produce', 'prices.DLT', '-k', 'cake');
     const copies = [
       { ...original, value: 'corrected' },
       { ...original, value: 'other key', key: 'tea' },
