@@ -45,9 +45,11 @@ export class EmbeddedProducer {
     const values = Array.from({ length: 1 + this.#client.random.below(3) }, () => `${this.#client.name}:${this.#counter++}:`);
     const acknowledgedBefore = values.map((value) => this.#history.recordSend(topicId, partition, value))[0]!;
     try {
-      const produced = await this.#producer.produce(
-        topic,
-        values.map((value) => ({ value, partition })),
+      const produced = await this.#producer.write(
+        await this.#producer.place(
+          topic,
+          values.map((value) => ({ value, partition })),
+        ),
       );
       for (const [index, value] of values.entries())
         this.#history.recordAcknowledgement(topicId, partition, produced[index]!.offset, value, acknowledgedBefore);

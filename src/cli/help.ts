@@ -6,7 +6,7 @@ import { exitCodesHelp } from './exit-codes.ts';
 /** The commands by task, in the order of --help. Hidden commands need a place too, or their heading would come first. */
 const commandsByHeading: Readonly<Record<string, readonly string[]>> = {
   'Start here:': ['up', 'down', 'topic', 'produce', 'consume', 'group', 'doctor'],
-  'Work with records and schemas:': ['tail', 'schema', 'transaction'],
+  'Work with records and schemas:': ['tail', 'schema', 'transaction', 'explore'],
   'Operate a cluster:': ['broker', 'config', 'cluster', 'quorum', 'backup', 'restore', 'gateway'],
   'Control access:': ['user', 'acl', 'quota', 'join-token'],
   'Move to and from Apache Kafka:': ['graduate', 'adopt'],

@@ -11,6 +11,7 @@ import { addConfigCommands } from './config/commands.ts';
 import { withDiskAdvice } from './disk-advice.ts';
 import { addDoctorCommand } from './doctor/command.ts';
 import { type ExitCode, exitCodes } from './exit-codes.ts';
+import { addExploreCommand } from './explore/command.ts';
 import { addGatewayCommand } from './gateway/command.ts';
 import { addGraduateCommands } from './graduate/command.ts';
 import { addGroupCommands } from './group/commands.ts';
@@ -102,6 +103,7 @@ export function createProgram(words: readonly string[] | undefined, done: (code:
     })
     .exitOverride();
   addUpCommand(program, words);
+  addExploreCommand(program, words);
   addBrokerCommand(program);
   addRecordCommands(program);
   addInteractiveClients(program);

@@ -65,7 +65,7 @@ export { type DecodeOptions, decodeBatches, maxDecompressedBytesOf, type ReadBat
 export { GroupConsumer } from './consumer/group-consumer.ts';
 export { resolvePosition } from './consumer/resolve-position.ts';
 export { resolveRanges } from './consumer/resolve-ranges.ts';
-export { coordinatorOf, sendToCoordinator } from './coordinator.ts';
+export { coordinatorOf, sendToCoordinator, sendToTransactionCoordinator } from './coordinator.ts';
 export { createPartitionFinder } from './dead-letters/originals.ts';
 export { countOffsets, type LetterRange, type ResendResult, resendDeadLetters } from './dead-letters/resend.ts';
 export type { Diagnosis } from './diagnosis/diagnose-groups.ts';

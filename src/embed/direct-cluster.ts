@@ -3,6 +3,7 @@ import type { MetadataImage } from '#metadata';
 import { type Clock, NetworkError } from '#platform';
 import { type Api, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
 import type { EmbeddedBroker } from './embedded-broker.ts';
+import type { RunControl } from './run-control.ts';
 
 /**
  * Sends the requests of this library directly to the brokers in this process, without the network. Injected faults do not affect these
@@ -11,6 +12,8 @@ import type { EmbeddedBroker } from './embedded-broker.ts';
 export class DirectCluster extends CachingCluster {
   /** Becomes 'closed' when {@link KafkaCluster.close} is called, and stays so. */
   state: 'open' | 'closed' = 'open';
+  /** The run of {@link KafkaCluster.explore} that is in progress. */
+  run: RunControl | undefined;
   readonly #brokers: readonly EmbeddedBroker[];
 
   constructor(brokers: readonly EmbeddedBroker[], clock: Clock, retryTimeoutMs: number) {

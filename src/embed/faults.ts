@@ -10,6 +10,8 @@ import { type RecordedRequest, type RequestFilter, RequestRecorder } from './rec
 
 /** Injects faults into the requests of a cluster, and stores the requests of clients. */
 export class FaultInjector {
+  /** Gets the requests of clients that no injected fault has answered, during a run of `explore`. */
+  explorer: Interceptor | undefined;
   readonly #clock: Clock;
   readonly #isBroker: (clientId: string | null) => boolean;
   readonly #nameOf: (topicId: string) => string | undefined;
@@ -61,9 +63,17 @@ export class FaultInjector {
     const isFromBroker = this.#isBroker(received.clientId);
     if (isFromBroker && this.#injections.length === 0) return received.serve();
     const topics = isFromBroker && received.api.name === 'Fetch' ? [] : topicsInRequest(received.request, this.#nameOf);
-    const outcome = this.#serve(broker, received, topics, isFromBroker);
+    const outcome = this.#serve(broker, isFromBroker ? received : this.#throughExplorer(received), topics, isFromBroker);
     if (!isFromBroker) this.#clients.observe(broker, received, topics, outcome);
     return outcome;
+  }
+
+  #throughExplorer(received: InterceptedRequest): InterceptedRequest {
+    const { explorer } = this;
+    if (explorer === undefined) return received;
+    const serve: InterceptedRequest['serve'] = (changed) =>
+      explorer({ ...received, request: changed ?? received.request, serve: (again = changed) => received.serve(again) });
+    return { ...received, serve };
   }
 
   #serve(broker: number, received: InterceptedRequest, topics: readonly string[], isFromBroker: boolean): Outcome {

@@ -46,7 +46,11 @@ async function resetGroup(cluster: DirectCluster, clients: ClientActivity, group
 }
 
 /** Leaves the group on behalf of these members. An error in a response means that the member has left already. */
-async function removeMembers(cluster: DirectCluster, { groupId, type }: DescribedGroup, members: readonly GroupMember[]): Promise<void> {
+export async function removeMembers(
+  cluster: DirectCluster,
+  { groupId, type }: DescribedGroup,
+  members: readonly GroupMember[],
+): Promise<void> {
   for (const { memberId } of members) {
     const heartbeat = { groupId, memberId, memberEpoch: -1 };
     if (type === 'share') await sendToCoordinator(cluster, groupId, shareGroupHeartbeat, heartbeat, (response) => response);

@@ -1,3 +1,4 @@
+import { isSystemTopic } from '#client';
 import type { AclOptions, Description, Schemas, Topics } from '#init';
 import type { ClusterClock } from '#platform';
 import { applySetUp, untilSameMetadata } from './apply-set-up.ts';
@@ -6,12 +7,14 @@ import { clusterMethods } from './arguments/methods.ts';
 import { BrokerHandle } from './broker-handle.ts';
 import { hasShapeOf, restoreConfigs } from './emptied-topics.ts';
 import { untilAllMarkersWritten } from './ending-transactions.ts';
+import type { Exploration, ExploreOptions, ExploreRun } from './explore/api.ts';
+import { Explorer } from './explore/explorer.ts';
 import type { Fault, Injection } from './fault.ts';
 import type { FaultInjector } from './faults.ts';
 import { moveLeader } from './move-leader.ts';
 import { OptionError } from './option-error.ts';
 import { type ProducedRecord, RecordProducer } from './produce-records.ts';
-import { type RecordsOptions, readRecords } from './read-records.ts';
+import type { RecordsOptions } from './read-records.ts';
 import { extendDescription, readOptions } from './read-set-up.ts';
 import type { ProduceRecord, ReadRecord } from './record.ts';
 import type { RecordedRequest, RequestFilter } from './recorded-requests.ts';
@@ -26,6 +29,7 @@ import type { TemporaryDirectory } from './temporary-directory.ts';
 import { createTopics, deleteTopics, replaceTopics } from './topics.ts';
 import { WaitFor } from './wait-for.ts';
 import { forgetPendingWaits } from './wait-until.ts';
+import { warn } from './warn.ts';
 
 /** The brokers, clock, faults and data of a cluster, created by {@link startCluster}. */
 export interface ClusterParts extends ResetParts {
@@ -57,14 +61,14 @@ export class KafkaCluster implements AsyncDisposable {
   readonly #parts: ClusterParts;
   readonly #handles: readonly BrokerHandle[];
   readonly #producer: RecordProducer;
-  /** The schemas of the options and of the last reset. They encode the seed records of new topics. */
-  #schemas: Description['schemas'];
+  /** That of the options and of the last reset. Its schemas encode the seed records of new topics. */
+  #description: Description;
   #closing: Promise<void> | undefined;
 
   /** @internal */
   constructor(parts: ClusterParts) {
     this.#parts = parts;
-    this.#schemas = parts.description.schemas;
+    this.#description = parts.description;
     this.waitFor = new WaitFor(parts.direct, parts.clients);
     this.#producer = new RecordProducer(parts.direct, schemaAccessOf(parts.direct));
     const onNetworkChange = () => {
@@ -96,6 +100,11 @@ export class KafkaCluster implements AsyncDisposable {
   /** The value for `schema.registry.url`: the URL of the schema registry on the first broker. All brokers serve it. */
   get schemaRegistryUrl(): string {
     return this.httpUrl;
+  }
+
+  /** The topics of the options and of the last reset. @internal */
+  get declaredTopics(): Description['topics'] {
+    return this.#description.topics;
   }
 
   /** The users of the `security` option. */
@@ -146,7 +155,7 @@ export class KafkaCluster implements AsyncDisposable {
 
   /** Creates topics. Resolves when clients can use them on all brokers. @throws OptionError, KafkaError */
   async createTopics(topics: Topics): Promise<void> {
-    const described = readOptions({ topics }, { subjects: this.#schemas.map(({ name }) => name) }).topics;
+    const described = readOptions({ topics }, { subjects: this.#description.schemas.map(({ name }) => name) }).topics;
     const { direct, emptied } = this.#parts;
     // A topic that has only survived the reset because a client uses it counts as missing.
     const leftOver = described.filter(({ name }) => emptied.undeclared.delete(name) && direct.image.topics.byName(name) !== undefined);
@@ -163,7 +172,9 @@ export class KafkaCluster implements AsyncDisposable {
       described.filter((topic) => !leftOver.includes(topic)),
     );
     const seeded = described.filter(({ records }) => records.length > 0);
-    const schemas = this.#schemas.filter((subject) => seeded.some(({ name }) => [`${name}-key`, `${name}-value`].includes(subject.name)));
+    const schemas = this.#description.schemas.filter((subject) =>
+      seeded.some(({ name }) => [`${name}-key`, `${name}-value`].includes(subject.name)),
+    );
     if (seeded.length > 0) await applySetUp(direct, { topics: seeded, schemas }, { emptied: new Set(reused.map(({ name }) => name)) });
   }
 
@@ -179,8 +190,11 @@ export class KafkaCluster implements AsyncDisposable {
    * @throws KafkaError REQUEST_TIMED_OUT if some records may or may not have been written; any other error if a partition rejected its
    * records
    */
-  produce(topic: string, records: ProduceRecord | readonly ProduceRecord[]): Promise<ProducedRecord[]> {
-    return this.#producer.produce(topic, Array.isArray(records) ? records : [records as ProduceRecord]);
+  async produce(topic: string, records: ProduceRecord | readonly ProduceRecord[]): Promise<ProducedRecord[]> {
+    const all = Array.isArray(records) ? records : [records as ProduceRecord];
+    if (all.length === 0) return [];
+    const placed = await this.#producer.place(topic, all);
+    return this.#parts.direct.run?.produce(placed) ?? this.#producer.write(placed);
   }
 
   /**
@@ -189,7 +203,35 @@ export class KafkaCluster implements AsyncDisposable {
    * @throws TimeoutError that lists the records found; KafkaError if the topic does not exist, and there is nothing to wait for
    */
   records(topic: string, options: RecordsOptions = {}): Promise<ReadRecord[]> {
-    return readRecords(this.#parts.direct, topic, options);
+    return this.waitFor.records(topic, options);
+  }
+
+  /**
+   * Finds the bugs of a service that consumes records. Runs a test without faults, and then once for each fault that a real Kafka may
+   * cause. The test's own assertions decide. The cluster is reset between the runs. See docs/explore.md.
+   * @experimental
+   * @returns what the test has survived
+   * @throws ExploreError with the story of each bug
+   */
+  async explore(test: (run: ExploreRun) => unknown, options: ExploreOptions = {}): Promise<Exploration> {
+    const declared = this.#description;
+    // Keep the topics that the test has created before.
+    const { image } = this.#parts.direct;
+    const others = image.topics.all().filter(({ name }) => !isSystemTopic(name) && declared.topics.every((topic) => topic.name !== name));
+    const topics = others.map(({ name, partitions }) => [
+      name,
+      { partitions: partitions.length, config: Object.fromEntries(image.configs.of('topic', name)) },
+    ]);
+    const description = await extendDescription(declared, { topics: Object.fromEntries(topics) }, this.#handles.length);
+    const exploration = await this.createExplorer(options).explore(test, () => this.#resetTo(description));
+    // A test that no fault has reached passes too, but has proved nothing.
+    if (options.onProgress === undefined && exploration.survived.length === 0) warn(undefined, exploration.summary);
+    return exploration;
+  }
+
+  /** For tests that run in another process. @internal */
+  createExplorer(options: ExploreOptions): Explorer {
+    return new Explorer({ ...this.#parts, producer: this.#producer }, options);
   }
 
   /**
@@ -236,9 +278,12 @@ export class KafkaCluster implements AsyncDisposable {
    * @param options.schemas more schemas, until the next reset. They replace initial subjects with the same names
    */
   async reset(options: { readonly topics?: Topics; readonly schemas?: Schemas } = {}): Promise<void> {
+    await this.#resetTo(await extendDescription(this.#parts.description, options, this.#handles.length));
+  }
+
+  async #resetTo(description: Description): Promise<void> {
     const { brokers, clock, direct, faults } = this.#parts;
-    const description = await extendDescription(this.#parts.description, options, brokers.length);
-    this.#schemas = description.schemas;
+    this.#description = description;
     faults.clear();
     forgetPendingWaits(clock);
     const wasAhead = clock.wallClockOffsetMs !== 0;

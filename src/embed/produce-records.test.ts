@@ -15,5 +15,7 @@ test('produce() waits until a restarted broker knows the topic', async () => {
     return { topics: [{ name: 'orders', topicId: 'AAAAAAAAAAAAAAAAAAAAAA', errorCode: 'LEADER_NOT_AVAILABLE', partitions: [] }] };
   };
 
-  expect(await new RecordProducer(cluster).produce('orders', ['first'])).toEqual([{ partition: 0, offset: 5n }]);
+  const producer = new RecordProducer(cluster);
+
+  expect(await producer.write(await producer.place('orders', ['first']))).toEqual([{ partition: 0, offset: 5n }]);
 });

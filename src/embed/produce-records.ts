@@ -10,7 +10,7 @@ import {
 } from '#client';
 import { toJson } from '#http/client/to-json.ts';
 import { isBytes } from '#platform';
-import { KafkaError } from '#protocol';
+import { KafkaError, type RecordInput } from '#protocol';
 import type { VersionCodec } from '#schemas';
 import { PayloadError } from '#schemas/model/errors.ts';
 import { qualifySubject } from '#schemas/model/subjects.ts';
@@ -22,6 +22,12 @@ import type { ProduceRecord } from './record.ts';
 export interface ProducedRecord {
   readonly partition: number;
   readonly offset: bigint;
+}
+
+/** Encoded records with their partitions. */
+export interface PlacedRecords {
+  readonly topic: KnownTopic;
+  readonly records: readonly (RecordInput & { readonly partition: number })[];
 }
 
 /** Writes records as an idempotent producer with acks=all. */
@@ -41,13 +47,8 @@ export class RecordProducer {
     });
   }
 
-  /**
-   * Writes records. Records for the same partition get consecutive offsets. Resolves when all records are committed.
-   * @returns the partition and offset of each record, in the order of `records`
-   * @throws UnknownOutcomeError if some records may have been written; KafkaError if a partition rejected its records
-   */
-  async produce(topic: string, records: readonly ProduceRecord[]): Promise<ProducedRecord[]> {
-    if (records.length === 0) return [];
+  /** Encodes records, and chooses their partitions. @throws KafkaError, OptionError */
+  async place(topic: string, records: readonly ProduceRecord[]): Promise<PlacedRecords> {
     const knownTopic = await lookUpTopic(this.#cluster, topic);
     if (knownTopic === undefined)
       throw new KafkaError(
@@ -65,13 +66,25 @@ export class RecordProducer {
         : undefined;
     const partitioned = records.map((record, index) => ({
       ...toRecordInput(record, index, this.#cluster.clock.now(), codec),
-      index,
       partition: partitionOf(record, index, count, topic),
     }));
+    return { topic: knownTopic, records: partitioned };
+  }
+
+  /**
+   * Writes records. Records for the same partition get consecutive offsets. Resolves when all records are committed.
+   * @returns the partition and offset of each record, in the order of `records`
+   * @throws UnknownOutcomeError if some records may have been written; KafkaError if a partition rejected its records
+   */
+  async write({ topic, records }: PlacedRecords): Promise<ProducedRecord[]> {
     const produced: ProducedRecord[] = new Array(records.length);
-    const writes = [...Map.groupBy(partitioned, ({ partition }) => partition)].map(async ([partition, partitionRecords]) => {
-      const baseOffset = await this.#writer.write(knownTopic, partition, partitionRecords);
-      for (const [delta, { index }] of partitionRecords.entries()) produced[index] = { partition, offset: baseOffset + BigInt(delta) };
+    const writes = [...Map.groupBy(records.keys(), (index) => records[index]!.partition)].map(async ([partition, indexes]) => {
+      const baseOffset = await this.#writer.write(
+        topic,
+        partition,
+        indexes.map((index) => records[index]!),
+      );
+      for (const [delta, index] of indexes.entries()) produced[index] = { partition, offset: baseOffset + BigInt(delta) };
     });
     // Wait for the responses of all partitions before throwing an error, so that no record is written after produce() has failed.
     for (const outcome of await Promise.allSettled(writes)) if (outcome.status === 'rejected') throw outcome.reason;

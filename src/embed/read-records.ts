@@ -18,6 +18,7 @@ import { KafkaError } from '#protocol';
 import type { DirectCluster } from './direct-cluster.ts';
 import { untilMarkersWritten } from './ending-transactions.ts';
 import { type ReadRecord, readRecord } from './record.ts';
+import type { RunControl } from './run-control.ts';
 import { schemaAccessOf } from './schemas.ts';
 import { type WaitOptions, waitUntil } from './wait-until.ts';
 
@@ -41,13 +42,16 @@ const partitionBytes = 1024 * 1024;
 
 /**
  * Reads the records of a topic for {@link KafkaCluster.records}.
+ * @param run decides what an explored test sees, and when
  * @throws KafkaError UNKNOWN_TOPIC_OR_PARTITION; TimeoutError that lists the records found
  */
-export async function readRecords(cluster: DirectCluster, topic: string, options: RecordsOptions): Promise<ReadRecord[]> {
+export async function readRecords(cluster: DirectCluster, topic: string, options: RecordsOptions, run?: RunControl): Promise<ReadRecord[]> {
   const { n, until, isolation = 'read_committed', from = 'start' } = options;
   // The application may be about to create the topic with its first record.
   const exists = () => (cluster.image.topics.byName(topic) ? { found: true } : `topic ${topic} does not exist`);
-  if (n !== undefined || until !== undefined) await waitUntil(cluster.clock, `the records of topic ${topic}`, exists, options);
+  const waits = n !== undefined || until !== undefined;
+  if (waits && typeof exists() === 'string') await waitUntil(cluster.clock, `the records of topic ${topic}`, exists, options, run);
+  if (!waits && run !== undefined) await waitUntil(cluster.clock, 'the service', () => ({ found: true }), options, run);
   const known = (await readMetadata(cluster, [topic])).topics.get(topic);
   if (known === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic} does not exist`);
   const partitions = partitionsToRead(known, options.partition);
@@ -58,22 +62,24 @@ export async function readRecords(cluster: DirectCluster, topic: string, options
   const positions = partitions.map((each, index) => ({ ...each, offset: starts[index]!.offset, leaderEpoch: -1 }));
   const reading = new TopicRecordReader(cluster, isolation, positions);
   // Without `n` and `until`, return the records that exist at the time of the call.
-  const ends = n === undefined && until === undefined ? await findOffsetsOrThrow(cluster, partitions, latestTimestamp, isolation) : [];
+  const ends = waits ? [] : await findOffsetsOrThrow(cluster, partitions, latestTimestamp, isolation);
+  const shown = () => run?.show(topic, sortByTimestamp(reading.records)) ?? { records: reading.records, hasSurplus: false };
   const isComplete = () => {
-    if (until !== undefined) return until(reading.records);
-    return n === undefined ? positions.every(({ offset }, index) => offset >= ends[index]!.offset) : reading.records.length >= n;
+    if (until !== undefined) return until(shown().records);
+    return n === undefined ? positions.every(({ offset }, index) => offset >= ends[index]!.offset) : shown().records.length >= n;
   };
   const description = n === undefined ? (until === undefined ? 'all records' : 'the records') : pluralize(n, 'record');
   return waitUntil(
     cluster.clock,
     `${description} of topic ${topic}`,
     async () => {
-      if (!isComplete()) await reading.readAvailable();
-      if (!isComplete()) return reading.describeProgress(n);
-      const records = sortByTimestamp(reading.records);
-      return { found: n === undefined ? records : records.slice(0, n) };
+      if (run !== undefined || !isComplete()) await reading.readAvailable();
+      if (!isComplete()) return reading.describeProgress(shown().records, n);
+      const { records, hasSurplus } = run === undefined ? { records: sortByTimestamp(reading.records), hasSurplus: false } : shown();
+      return { found: records.slice(0, hasSurplus ? undefined : n) };
     },
     options,
+    run,
   );
 }
 
@@ -121,9 +127,9 @@ class TopicRecordReader {
   }
 
   /** Describes the records read so far, for the message of a TimeoutError. */
-  describeProgress(n: number | undefined): string {
-    const count = this.records.length;
-    const last = this.records.at(-1);
+  describeProgress(records: readonly ReadRecord[], n: number | undefined): string {
+    const count = records.length;
+    const last = records.at(-1);
     const values = last === undefined ? '' : `, last record ${formatRecord(last)}`;
     const partitions = this.#positions.map((position) => `${nameOf(position)} up to offset ${position.offset}`).join(', ');
     const errors = Array.from(this.#errors, ([position, error]) => `; ${nameOf(position)}: ${error}`).join('');

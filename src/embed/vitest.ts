@@ -1,11 +1,14 @@
 /** Clusters for Vitest: one for a whole run as its `globalSetup`, or one per test file with {@link useCluster}. */
 import './check-node.ts';
-import { afterAll, beforeAll, beforeEach } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, vi } from 'vitest';
+import { NodeDisk } from '#platform';
 import { type ClusterInformation, clientEnvironment, toClusterInformation } from './cluster-information.ts';
 import type { KafkaCluster } from './kafka-cluster.ts';
 import type { ClusterOptions } from './options.ts';
 import { startCluster } from './start-cluster.ts';
 import { type TestHooks, type UseClusterOptions, useClusterWith } from './use-cluster.ts';
+
+const exploreTimeoutMs = 600_000;
 
 declare module 'vitest' {
   export interface ProvidedContext {
@@ -40,6 +43,9 @@ export default globalSetup();
 
 /** Starts one cluster for a test file before the first test, resets it between tests, and closes it after the last. */
 export function useCluster(options: UseClusterOptions = {}): KafkaCluster {
+  // Vitest fixes the timeout of a test before it runs, and its default of 5 s is for one run. Each run of explore has its own limits.
+  const { testPath } = expect.getState();
+  if (testPath !== undefined && new NodeDisk().readFile(testPath).includes('.explore(')) vi.setConfig({ testTimeout: exploreTimeoutMs });
   return useClusterWith({ beforeAll, beforeEach: beforeEachTest, afterAll }, options);
 }
 

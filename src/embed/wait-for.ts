@@ -27,7 +27,7 @@ export class WaitFor {
 
   /** Same as {@link KafkaCluster.records}. */
   records(topic: string, options: RecordsOptions = {}): Promise<ReadRecord[]> {
-    return readRecords(this.#cluster, topic, options);
+    return readRecords(this.#cluster, topic, options, this.#cluster.run);
   }
 
   /**
@@ -95,7 +95,7 @@ export class WaitFor {
   };
 
   #until<T>(what: string, options: WaitOptions, check: () => Promise<{ readonly found: T } | string>): Promise<T> {
-    return retryUntil(this.#cluster.clock, what, check, options);
+    return retryUntil(this.#cluster.clock, what, check, options, this.#cluster.run);
   }
 }
 

@@ -1,5 +1,6 @@
 import { type Clock, getOrInsert, NetworkError, sleep } from '#platform';
 import { KafkaError } from '#protocol';
+import type { RunControl } from './run-control.ts';
 
 /** Timeout and abort signal of a wait. */
 export interface WaitOptions {
@@ -46,23 +47,30 @@ export class TimeoutError extends Error {
   }
 }
 
-/** Polls until a condition is met. @throws TimeoutError with `what` and the last state; the signal's reason */
+/**
+ * Polls until a condition is met.
+ * @param run decides when a wait of an explored test ends
+ * @throws TimeoutError with `what` and the last state; the signal's reason
+ */
 export async function waitUntil<T>(
   clock: Clock,
   what: string,
   check: Check<T>,
   { timeout = defaultTimeoutMs, signal }: WaitOptions = {},
+  run?: RunControl,
 ): Promise<T> {
-  const deadline = clock.monotonic() + timeout;
+  const startedAt = clock.monotonic();
   const wait = { text: what };
   const pending = getOrInsert(pendingWaits, clock, () => new Set()).add(wait);
   try {
     for (;;) {
       signal?.throwIfAborted();
+      const mayEnd = run === undefined || (await run.isSettled());
       const result = await check();
-      if (typeof result !== 'string') return result.found;
-      if (clock.monotonic() >= deadline) throw new TimeoutError(`${what}: timed out after ${timeout} ms. Last state: ${result}.`);
-      wait.text = `${what}: ${result}`;
+      const isOverdue = run?.isOverdue(startedAt, timeout) ?? clock.monotonic() >= startedAt + timeout;
+      if (typeof result !== 'string' && (mayEnd || isOverdue)) return result.found;
+      if (isOverdue) throw new TimeoutError(`${what}: timed out${run === undefined ? ` after ${timeout} ms` : ''}. Last state: ${result}.`);
+      if (typeof result === 'string') wait.text = `${what}: ${result}`;
       await sleep(clock, pollIntervalMs, signal);
     }
   } finally {
@@ -71,7 +79,7 @@ export async function waitUntil<T>(
 }
 
 /** Like {@link waitUntil}, but an error of a broker counts as a state. The broker may not be ready yet. */
-export function retryUntil<T>(clock: Clock, what: string, check: Check<T>, options?: WaitOptions): Promise<T> {
+export function retryUntil<T>(clock: Clock, what: string, check: Check<T>, options?: WaitOptions, run?: RunControl): Promise<T> {
   const checkOrExplain = async () => {
     try {
       return await check();
@@ -80,7 +88,7 @@ export function retryUntil<T>(clock: Clock, what: string, check: Check<T>, optio
       throw error;
     }
   };
-  return waitUntil(clock, what, checkOrExplain, options);
+  return waitUntil(clock, what, checkOrExplain, options, run);
 }
 
 /** What a cluster's waits are for, with their last states. The timeout of a test runner usually comes before their own. */

@@ -4,6 +4,7 @@ import json
 import os
 import ssl
 import sys
+import threading
 import time
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack, closing
@@ -15,6 +16,7 @@ from urllib.parse import quote
 from ._errors import ClusterError, timeout_error
 from ._program import ClusterProcess
 from ._records import Position, Record, decode_record, encode, encode_value, names_schema
+from ._services import Service, Services
 
 if TYPE_CHECKING:
     from typing_extensions import Self, Unpack
@@ -70,6 +72,8 @@ class KafkaCluster:
         self._scheme = "http"
         self._stopped: set[int] = set()
         self._settings: dict[str | None, Any] = {}
+        self._services = Services()
+        self._is_explored = False
 
     def __enter__(self) -> Self:
         return self.start()
@@ -83,8 +87,15 @@ class KafkaCluster:
         finally:
             self.close()
 
-    def start(self) -> Self:
-        """Starts the cluster. Returns when clients can use all brokers, topics and groups."""
+    def start(self, service: Service | None = None) -> Self:
+        """Starts the cluster, or with an argument a service: `kafka.start(lambda: billing(kafka.bootstrap_servers))`.
+
+        The cluster has started when clients can use all brokers, topics and groups.
+        `service` returns a context manager, an asynchronous one, or a function that stops the service.
+        The service stops with the test. With the marker `kafka_explore`, some faults restart it from another thread.
+        """
+        if service is not None:
+            return self._start_service(service)
         if self._process is not None:
             raise ClusterError("The cluster is already running.")
         self._process = ClusterProcess()
@@ -99,11 +110,14 @@ class KafkaCluster:
 
     def close(self) -> None:
         """Stops the cluster, and waits until its process has exited. Does nothing if the cluster is not running."""
-        process, self._process = self._process, None
-        self._stopped.clear()
-        self._settings.clear()
-        if process is not None:
-            process.close()
+        try:
+            self._stop_services()
+        finally:
+            process, self._process = self._process, None
+            self._stopped.clear()
+            self._settings.clear()
+            if process is not None:
+                process.close()
 
     @property
     def bootstrap_servers(self) -> str:
@@ -171,6 +185,8 @@ class KafkaCluster:
             "headers": [[name, encode(data)] for name, data in pairs],
             **_without_none(key=encode(key), partition=partition, timestamp=timestamp),
         }
+        if self._is_explored:
+            return Position(*self._running().call("produce", topic=topic, record=record))
         result = self.request("POST", _records_path(topic), record, user=user)
         return Position(result["partition"], int(result["offset"]))
 
@@ -180,6 +196,14 @@ class KafkaCluster:
         Waits until there are `at_least` records, even if the topic does not exist yet.
         Raises TimeoutError after `timeout` seconds.
         """
+        if not self._is_explored:
+            return self._read_records(topic, at_least, timeout, user)
+        # The explorer decides when the wait ends, and which records the test sees.
+        shown = self._wait("records", "records", topic=topic, atLeast=at_least, wait={"timeout": round(timeout * 1000)})
+        records = {(record.partition, record.offset): record for record in self._read_records(topic, 0, timeout, user)}
+        return sorted((records[partition, offset] for partition, offset in shown), key=lambda record: record.partition)
+
+    def _read_records(self, topic: str, at_least: int, timeout: float, user: str | None) -> list[Record]:
         deadline = time.monotonic() + timeout
         path = f"{_records_path(topic)}?value=base64&limit=10000"
         records: list[Record] = []
@@ -285,9 +309,31 @@ class KafkaCluster:
         message = problem.get("detail") or problem.get("error") or f"HTTP status {response.status}: {result}"
         raise ClusterError(message, problem.get("code"))
 
-    def _wait(self, method: str, command: str, **arguments: object) -> None:
+    def _start_service(self, service: Service) -> Self:
+        is_first = not self._services
+        self._services.add(service)
+        if self._is_explored and is_first:
+            self._running().call("addService")
+            threading.Thread(target=self._services.obey, args=(self._running(),), daemon=True).start()
+        return self
+
+    def _stop_services(self) -> None:
+        services, self._services = self._services, Services()
+        services.stop()
+
+    def _begin_run(self, options: Mapping[str, object] | None) -> None:
+        """Begins a run of `kafka_explore`. The first one has the options."""
+        self._running().call("beginRun", explore=options)
+        self._is_explored = True
+
+    def _end_run(self, error: object) -> Any:
+        """Returns the result after the last run, and None before. Raises ClusterError with the story of a bug."""
+        self._is_explored = False
+        return self._running().call("endRun", error=error).get("exploration")
+
+    def _wait(self, method: str, command: str, **arguments: object) -> Any:
         try:
-            self._running().call(command, **arguments)
+            return self._running().call(command, **arguments)
         except ClusterError as error:
             if error.code != "TIMEOUT":
                 raise

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Generator, Iterator
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from typing import Any
 
 import pytest
 
 from ._cluster import ClusterOptions, KafkaCluster
+from ._explore import Exploration, exploration_key
 
 _reset_cluster: pytest.StashKey[KafkaCluster | None] = pytest.StashKey()
 """The cluster that has been reset for a test."""
@@ -27,6 +28,10 @@ def pytest_configure(config: pytest.Config) -> None:
         "kafka(topics=..., schemas=..., **options): add topics and schemas for this test. With other options of "
         "KafkaCluster, such as brokers=3, the test gets its own cluster.",
     )
+    config.addinivalue_line(
+        "markers",
+        "kafka_explore(guarantee=..., skip=[...]): run this test again for each fault that Kafka may cause.",
+    )
     config.pluginmanager.register(_ClusterHooks())
 
 
@@ -36,6 +41,18 @@ class _ClusterHooks:
     def __init__(self) -> None:
         self._clusters: dict[pytest.FixtureDef[object], KafkaCluster] = {}
         self._needs_reset: pytest.Item | None = None
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_protocol(self, item: pytest.Item, nextitem: pytest.Item | None) -> bool | None:
+        marker = item.get_closest_marker("kafka_explore")
+        if marker is None:
+            return None
+        exploration = item.stash[exploration_key] = Exploration(item, dict(marker.kwargs))
+        item.ihook.pytest_runtest_logstart(nodeid=item.nodeid, location=item.location)
+        for report in exploration.run_all(nextitem):
+            item.ihook.pytest_runtest_logreport(report=report)
+        item.ihook.pytest_runtest_logfinish(nodeid=item.nodeid, location=item.location)
+        return True
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_setup(self, item: pytest.Item) -> None:
@@ -68,7 +85,8 @@ class _ClusterHooks:
     def pytest_runtest_makereport(self, item: pytest.Item) -> Generator[None, Any, None]:
         """pytest calls this before the teardown, so the application is still in its group."""
         report = (yield).get_result()
-        if report.failed:
+        # The story of an explored test is about an earlier run.
+        if report.failed and "KAFKA_FAULT" not in str(report.longrepr):
             names = getattr(item, "fixturenames", ())
             used = dict.fromkeys(cluster for fixture, cluster in self._clusters.items() if fixture.argname in names)
             report.sections += [("Kafka", cluster.report()) for cluster in used]
@@ -105,13 +123,21 @@ def kafka(request: pytest.FixtureRequest, kafka_options: ClusterOptions) -> Iter
     Applications that are still running keep their groups, and the offsets in their topics continue.
     """
     additions, options = _read_markers(request.node)
-    if options:
-        with KafkaCluster(**{**kafka_options, **options}) as cluster:
-            cluster.reset(**additions)
-            yield cluster
-    else:
-        cluster = request.getfixturevalue("kafka_cluster")
+    exploration = request.node.stash.get(exploration_key, None)
+    with ExitStack() as cleanup:
+        if not options:
+            cluster = request.getfixturevalue("kafka_cluster")
+        elif exploration is None:
+            cluster = cleanup.enter_context(KafkaCluster(**{**kafka_options, **options}))
+        else:
+            # All runs need the same cluster, because its process judges them.
+            own = KafkaCluster(**{**kafka_options, **options})
+            cluster = exploration.cluster or exploration.cleanup.enter_context(own)
         _reset_once(request.node, cluster, additions)
+        cleanup.callback(cluster._stop_services)
+        if exploration is not None:
+            exploration.begin_run(cluster)
+            cleanup.callback(exploration.abandon_run)
         yield cluster
 
 

@@ -1,7 +1,17 @@
 import { createInterface } from 'node:readline';
-import { type ClusterOptions, type Fault, type Injection, type KafkaCluster, type Schemas, startCluster, type Topics } from '#embed';
+import {
+  type ClusterOptions,
+  type ExploreOptions,
+  type Fault,
+  type Injection,
+  type KafkaCluster,
+  type Schemas,
+  startCluster,
+  type Topics,
+} from '#embed';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { printJson } from '../print.ts';
+import { type RemoteError, RemoteExploration, toProduceRecord } from './remote-exploration.ts';
 
 /** A line of stdin. The library checks the values. */
 interface Request {
@@ -21,14 +31,36 @@ interface Request {
   readonly lag: number;
   /** The options of a wait. */
   readonly wait?: object;
+  readonly topic: string;
+  readonly record: Parameters<typeof toProduceRecord>[0];
+  readonly atLeast: number;
+  /** Starts a new exploration. */
+  readonly explore?: ExploreOptions | null;
+  readonly error?: RemoteError | null;
+  readonly text: string;
 }
 
-type Command = (cluster: KafkaCluster, request: Request, injections: Injection[]) => unknown;
+/** What later requests refer to. */
+interface State {
+  readonly injections: Injection[];
+  exploration?: RemoteExploration;
+}
+
+type Command = (cluster: KafkaCluster, request: Request, state: State) => unknown;
 
 /** Later requests do not queue behind these commands, because a test that has timed out in one needs its report. */
 const waits = new Map<string, Command>([
   ['waitForGroup', (cluster, { group, state, wait }) => cluster.waitFor.group(group, state, wait)],
   ['waitForLag', (cluster, { group, lag, wait }) => cluster.waitFor.lag(group, lag, wait)],
+  // During a run of explore, these wait for faults, and a fault may wait until the parent has restarted its services.
+  ['produce', async (cluster, { topic, record }) => toPlaces(await cluster.produce(topic, toProduceRecord(record)))[0]],
+  [
+    'records',
+    async (cluster, { topic, atLeast, wait }) =>
+      toPlaces(await cluster.records(topic, { ...wait, ...(atLeast > 0 && { until: ({ length }) => length >= atLeast }) })),
+  ],
+  ['nextServiceAction', (_, { error }, { exploration }) => exploration!.nextAction(error)],
+  ['endRun', (_, { error }, { exploration }) => exploration!.endRun(error)],
 ]);
 
 /** The commands that need a running cluster. Each resolves when clients can see its effect. */
@@ -39,9 +71,16 @@ const commands = new Map<string, Command>([
   ['stopBroker', (cluster, { broker }) => cluster.broker(broker).stop()],
   ['killBroker', (cluster, { broker }) => cluster.broker(broker).kill()],
   ['startBroker', (cluster, { broker }) => cluster.broker(broker).start()],
-  ['inject', (cluster, { fault }, injections) => injections.push(cluster.inject(fault)) - 1],
-  ['removeFault', (_, { injection }, injections) => injections[injection]?.remove()],
+  ['inject', (cluster, { fault }, { injections }) => injections.push(cluster.inject(fault)) - 1],
+  ['removeFault', (_, { injection }, { injections }) => injections[injection]?.remove()],
   ['report', (cluster) => cluster.report()],
+  [
+    'beginRun',
+    (cluster, { explore }, state) =>
+      (explore ? (state.exploration = new RemoteExploration(cluster, explore)) : state.exploration!).beginRun(),
+  ],
+  ['addService', (_, __, { exploration }) => exploration!.addService()],
+  ['tell', (_, { text }, { exploration }) => exploration?.tell(text)],
   ...waits,
 ]);
 
@@ -51,7 +90,7 @@ const commands = new Map<string, Command>([
  */
 export async function runTestCluster(): Promise<ExitCode> {
   let cluster: KafkaCluster | undefined;
-  const injections: Injection[] = [];
+  const state: State = { injections: [] };
 
   async function execute(request: Request): Promise<unknown> {
     if (request.command === 'start') {
@@ -63,7 +102,7 @@ export async function runTestCluster(): Promise<ExitCode> {
     if (command === undefined)
       throw new Error(`Unknown command ${JSON.stringify(request.command)}. Use one of start, ${[...commands.keys()].join(', ')}, close.`);
     if (cluster === undefined) throw new Error('The cluster is not running. Send {"command":"start"} first.');
-    return (await command(cluster, request, injections)) ?? {};
+    return (await command(cluster, request, state)) ?? {};
   }
 
   for await (const line of createInterface({ input: process.stdin, crlfDelay: Number.POSITIVE_INFINITY })) {
@@ -81,6 +120,10 @@ export async function runTestCluster(): Promise<ExitCode> {
   }
   await cluster?.close();
   return exitCodes.ok;
+}
+
+function toPlaces(records: readonly { partition: number; offset: bigint }[]): [partition: number, offset: number][] {
+  return records.map(({ partition, offset }) => [partition, Number(offset)]);
 }
 
 function printError({ code, message }: Error & { code?: string }, id?: unknown): void {

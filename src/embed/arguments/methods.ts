@@ -1,6 +1,7 @@
 /** The parameters of every public method, for `checkMethods`. */
 import { builtInTypeOf, isBytes } from '#platform';
 import { apiNames, errorNames } from '#protocol';
+import { type ExploreOptions, faultKinds } from '../explore/api.ts';
 import type { Fault } from '../fault.ts';
 import { OptionError } from '../option-error.ts';
 import type { RecordsOptions } from '../read-records.ts';
@@ -31,6 +32,7 @@ const partition = integer(0);
 const broker = integer(1);
 const duration = rule('0 or more milliseconds', (value) => Number.isFinite(value) && (value as number) >= 0);
 const bytes = rule('a string, bytes or null', (value) => typeof value === 'string' || value === null || isBytes(value));
+const aFunction = rule('a function', (value) => typeof value === 'function');
 const wait = { timeout: milliseconds, signal: abortSignal };
 
 const recordFields = options<Exclude<ProduceRecord, string> & { topic?: unknown; offset?: unknown }>({
@@ -64,7 +66,7 @@ const recordsOptions = options<RecordsOptions>({
     (value) => value === 'start' || value === 'end' || isDate(value) || isCount(typeof value === 'bigint' ? Number(value) : value),
   ),
   n: integer(0),
-  until: rule('a function', (value) => typeof value === 'function'),
+  until: aFunction,
   partition,
   isolation: oneOf('read_committed', 'read_uncommitted'),
 });
@@ -96,6 +98,18 @@ const fault = options<Fault>(
   },
 );
 
+const faultKind = nameIn(faultKinds, 'unknown kind of fault');
+
+const exploreOptions = options<ExploreOptions>({
+  guarantee: oneOf('at-least-once', 'exactly-once'),
+  skip: (value, name) => {
+    rule('an array', Array.isArray)(value, name);
+    oneOrMore((each, path) => faultKind(String(each).split(':')[0], path))(value, name);
+  },
+  fault: text,
+  onProgress: aFunction,
+});
+
 export const clusterMethods = {
   waiting: {
     setAcls: { acls: rule('an array', Array.isArray) },
@@ -103,6 +117,7 @@ export const clusterMethods = {
     deleteTopics: { '...names': oneOrMore(topic) },
     produce: { topic, records: oneOrMore(record) },
     records: { topic, options: optional(recordsOptions) },
+    explore: { test: aFunction, options: optional(exploreOptions) },
     moveLeader: { topic, partition, broker },
     advanceTime: { ms: duration },
     report: {},
@@ -115,6 +130,7 @@ export const clusterMethods = {
     broker: { id: broker },
     inject: { fault },
     requests: { filter: optional(options<RequestFilter>(requestFilter)) },
+    createExplorer: { options: exploreOptions },
     now: {},
     ref: {},
     unref: {},

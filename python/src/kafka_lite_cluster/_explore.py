@@ -1,0 +1,133 @@
+"""The marker `kafka_explore`: runs a test with its fixtures once for each fault. The cluster's process decides."""
+
+from __future__ import annotations
+
+import threading
+import time
+import warnings
+from collections.abc import Callable
+from contextlib import ExitStack, suppress
+from typing import Any, Literal
+
+import pytest
+
+from ._cluster import KafkaCluster
+from ._errors import ClusterError
+from ._services import describe_error
+
+exploration_key: pytest.StashKey[Exploration] = pytest.StashKey()
+
+
+class Exploration:
+    def __init__(self, item: pytest.Item, options: dict[str, Any]) -> None:
+        self.cluster: KafkaCluster | None = None
+        self.cleanup = ExitStack()
+        """Closes a cluster that only this test uses."""
+        self._item = item
+        self._options = options
+        self._is_running = False
+        self._has_next_run = False
+        self._summary: str | None = None
+
+    def begin_run(self, cluster: KafkaCluster) -> None:
+        """Called by the fixture `kafka`, after the reset."""
+        cluster._begin_run(self._options if self.cluster is None else None)
+        self.cluster, self._is_running = cluster, True
+
+    def abandon_run(self) -> None:
+        """Ends a run that the test has left with a skip or Ctrl-C, so that later tests get no faults."""
+        if self._is_running and self.cluster is not None:
+            self._is_running = False
+            with suppress(ClusterError):
+                self.cluster._end_run({"name": "Interrupted", "message": "The test was interrupted."})
+
+    def run_all(self, next_item: pytest.Item | None) -> list[pytest.TestReport]:
+        """Returns the reports of the last run. Its failure has the story."""
+        started_at = time.monotonic()
+        with self.cleanup:
+            while True:
+                reports = self._run_once(next_item)
+                if not self._has_next_run or reports[-1].failed:
+                    reports[-2].duration = time.monotonic() - started_at
+                    return reports
+
+    def _run_once(self, next_item: pytest.Item | None) -> list[pytest.TestReport]:
+        item: Any = self._item
+        # pytest has no public way to run a test again. Its plugin rerunfailures does the same.
+        item._initrequest()
+        item._report_sections.clear()
+        if getattr(item, "cls", None) is not None and hasattr(item, "_instance"):
+            del item._instance
+            item._obj = None
+        self._has_next_run = False
+        reports = [self._report("setup", lambda: self._set_up())]
+        if reports[0].passed and self._is_running:
+            reports.append(self._report("call", lambda: self._call()))
+        # Keep the fixtures of the module and the session for the next run.
+        after = item.parent if self._has_next_run else next_item
+        reports.append(self._report("teardown", lambda: item.ihook.pytest_runtest_teardown(item=item, nextitem=after)))
+        return reports
+
+    def _report(self, when: Literal["setup", "call", "teardown"], action: Callable[[], object]) -> pytest.TestReport:
+        call = pytest.CallInfo.from_call(action, when, reraise=(pytest.exit.Exception, KeyboardInterrupt))
+        report: pytest.TestReport = self._item.ihook.pytest_runtest_makereport(item=self._item, call=call)
+        if when == "call" and self._summary is not None:
+            report.sections.append(("Kafka faults", self._summary))
+        return report
+
+    def _set_up(self) -> None:
+        try:
+            self._item.ihook.pytest_runtest_setup(item=self._item)
+        except Exception as error:
+            if not self._is_running:
+                raise
+            self._end_run(error)
+        else:
+            if not self._is_running:
+                pytest.fail("The marker kafka_explore needs the fixture `kafka`.", pytrace=False)
+
+    def _call(self) -> None:
+        assert self.cluster is not None
+        cluster, previous_hook = self.cluster, threading.excepthook
+        failure: BaseException | None = None
+
+        def tell(crash: threading.ExceptHookArgs) -> None:
+            error = describe_error(crash.exc_value or crash.exc_type())["message"].partition("\n")[0]
+            cluster._running().call("tell", text=f"a thread of the service ends: {error}")
+
+        def run_test() -> None:
+            nonlocal failure
+            threading.excepthook = tell
+            try:
+                type(self._item).runtest(self._item)
+            except (Exception, pytest.fail.Exception) as error:
+                failure = error
+            finally:
+                threading.excepthook = previous_hook
+            self._end_run(failure)
+
+        # Within the hook, pytest captures the output of the services until they have stopped.
+        self._item.runtest = run_test  # type: ignore[method-assign]
+        try:
+            self._item.ihook.pytest_runtest_call(item=self._item)
+        finally:
+            del self._item.runtest
+
+    def _end_run(self, failure: BaseException | None) -> None:
+        assert self.cluster is not None
+        self._is_running = False
+        try:
+            result = self.cluster._end_run(failure and describe_error(failure))
+        except ClusterError as error:
+            # Without a fault, pytest's own traceback helps more.
+            if failure is not None and "KAFKA_FAULT" not in str(error) and str(error).startswith("The test fails"):
+                raise failure from None
+            story = str(error)
+        else:
+            self._has_next_run = result is None
+            if result is not None:
+                self._summary = result["summary"]
+                if not result["survived"]:
+                    warnings.warn(self._summary, stacklevel=1)
+            return
+        pytest.fail(story, pytrace=False)

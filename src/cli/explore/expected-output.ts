@@ -1,0 +1,102 @@
+import type { ReadRecord } from '#embed';
+import { listFirst } from '#notation';
+
+const maxListed = 3;
+const maxLength = 100;
+
+/** The parts of a key and a value by their place: the fields of JSON, or the words of other text. */
+type Fields = Map<string, string>;
+
+/** The output of one topic without faults. Two runs show what may differ, such as times and random ids. */
+export class ExpectedOutput {
+  readonly #topic: string;
+  readonly #records: readonly ReadRecord[];
+  readonly #varying = new Set<string>();
+
+  constructor(topic: string, records: readonly ReadRecord[]) {
+    this.#topic = topic;
+    this.#records = records;
+  }
+
+  get count(): number {
+    return this.#records.length;
+  }
+
+  /** Ignores the fields in which a record of a second run differs from the most similar expected one. */
+  learnFrom(records: readonly ReadRecord[]): void {
+    const expected = this.#records.map(fieldsOf);
+    for (const fields of records.map(fieldsOf)) {
+      const differences = expected.map((other) =>
+        [...new Set([...fields.keys(), ...other.keys()])].filter((at) => fields.get(at) !== other.get(at)),
+      );
+      for (const place of differences.sort((a, b) => a.length - b.length)[0] ?? []) this.#varying.add(place);
+    }
+  }
+
+  isCompleteIn(records: readonly ReadRecord[]): boolean {
+    return this.#subtract(this.#records, records).length === 0;
+  }
+
+  /** @returns one line for each way in which the records differ */
+  compare(records: readonly ReadRecord[]): string[] {
+    const describe = (problem: string, some: readonly ReadRecord[]) =>
+      some.length === 0 ? [] : `${this.#topic} ${problem}: ${listFirst(some.map(formatRecord), maxListed)}`;
+    const lines = [
+      describe('lacks', this.#subtract(this.#records, records)),
+      describe('also has', this.#subtract(records, this.#records)),
+    ].flat();
+    if (lines.length > 0) return lines;
+    const orderOf = (all: readonly ReadRecord[], key: string) =>
+      all
+        .filter((record) => record.key === key)
+        .map((record) => this.#textOf(record))
+        .join();
+    const hasStableKeys = ![...this.#varying].some((place) => place.startsWith('key'));
+    const moved = records.find(({ key }) => hasStableKeys && key !== null && orderOf(records, key) !== orderOf(this.#records, key));
+    return [
+      describe(
+        'has another order',
+        records.filter(({ key }) => key === moved?.key),
+      ),
+    ].flat();
+  }
+
+  #subtract(records: readonly ReadRecord[], others: readonly ReadRecord[]): ReadRecord[] {
+    const remaining = Map.groupBy(others, (record) => this.#textOf(record));
+    return records.filter((record) => remaining.get(this.#textOf(record))?.pop() === undefined);
+  }
+
+  #textOf(record: ReadRecord): string {
+    return JSON.stringify([...fieldsOf(record)].filter(([place]) => !this.#varying.has(place)).sort());
+  }
+}
+
+function fieldsOf(record: ReadRecord): Fields {
+  const fields: Fields = new Map();
+  const add = (place: string, value: unknown): void => {
+    if (typeof value === 'object' && value !== null) for (const [name, inner] of Object.entries(value)) add(`${place}.${name}`, inner);
+    else fields.set(place, JSON.stringify(value));
+  };
+  for (const [part, text, bytes] of [
+    ['key', record.key, record.keyBytes],
+    ['value', record.value, record.valueBytes],
+  ] as const) {
+    // Binary data has no words, and UTF-8 would make different bytes equal.
+    if (text === null || /[\0\uFFFD]/.test(text)) add(part, bytes?.toString('hex') ?? null);
+    else add(part, parseStructure(text) ?? text.split(/[\s,;|=]+/));
+  }
+  return fields;
+}
+
+function parseStructure(text: string): object | undefined {
+  try {
+    return /^\s*[{[]/.test(text) ? JSON.parse(text) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function formatRecord({ key, value }: ReadRecord): string {
+  const text = JSON.stringify(key === null ? value : `${key}: ${value}`).replaceAll('\\"', '"');
+  return text.length > maxLength ? `${text.slice(0, maxLength)}...` : text;
+}

@@ -1,0 +1,75 @@
+/** The public types of {@link KafkaCluster.explore}. */
+
+/** The kinds of fault, in the order in which they are tried. docs/explore.md describes each. */
+export const faultKinds = [
+  'restart',
+  'redelivery',
+  'duplicate',
+  'session-expiry',
+  'failed-write',
+  'retriable-error',
+  'lost-response',
+  'crash',
+  'offset-gaps',
+  'tombstone',
+  'late-partition',
+] as const;
+
+export type FaultKind = (typeof faultKinds)[number];
+
+export interface ExploreOptions {
+  /**
+   * What the service promises about its output. With 'at-least-once', the default, `records` hides identical repeats. With
+   * 'exactly-once', it shows them.
+   */
+  readonly guarantee?: 'at-least-once' | 'exactly-once';
+  /** Kinds of fault, such as 'duplicate', or single faults, such as 'failed-write:invoices#2'. */
+  readonly skip?: readonly (FaultKind | `${FaultKind}:${string}`)[];
+  /** Runs only this fault. Default: the variable KAFKA_FAULT, or all faults. */
+  readonly fault?: string;
+  /** Called before each run with a fault. */
+  readonly onProgress?: (progress: { readonly fault: string; readonly done: number; readonly total: number }) => void;
+}
+
+/** A running service. */
+export interface Service {
+  /** Stops the service cleanly, and closes its Kafka clients. */
+  stop(): unknown;
+  /** Ends the service at once, like `kill -9`. Only a service with this method gets the fault `crash`. */
+  kill?(): unknown;
+  /** Resolves with the reason if the service ends by itself, as a process can. It is then started again. */
+  readonly exited?: Promise<string>;
+}
+
+/** One run of an explored test. */
+export interface ExploreRun {
+  /**
+   * Starts a service, and stops it when the run ends. Some faults restart it, so `start` must be repeatable. Keep what stands for a
+   * database outside of `start`, but inside the test.
+   * @param start returns `{ stop }`, or just the function that stops the service
+   */
+  start(start: () => Service | (() => unknown) | Promise<Service | (() => unknown)>): Promise<void>;
+}
+
+/** The result of a test that has passed all runs. */
+export interface Exploration {
+  /** The names of the faults that happened, and that the test has passed with. */
+  readonly survived: readonly string[];
+  /** The faults that did not happen, or that prove nothing. */
+  readonly notTried: readonly { readonly fault: string; readonly reason: string }[];
+  /** Both lists as text. */
+  readonly summary: string;
+}
+
+/** A fault has made the test fail, or the test cannot be explored. The message tells the story. */
+export class ExploreError extends Error {
+  readonly code = 'EXPLORE_FAILED';
+  /** One fault for each bug that was found. Empty if the test fails without faults, or could not be explored. */
+  readonly faults: readonly string[];
+
+  constructor(message: string, faults: readonly string[] = [], cause?: unknown) {
+    super(message, cause === undefined ? {} : { cause });
+    this.name = 'ExploreError';
+    this.faults = faults;
+  }
+}

@@ -1,0 +1,109 @@
+import { NodeClock, sleep } from '#platform';
+import type { FaultInjector } from '../faults.ts';
+import type { Exploration, ExploreError, ExploreOptions, ExploreRun } from './api.ts';
+import { parseFault } from './fault-name.ts';
+import { Run, type RunParts, type RunResult, type Trial } from './run.ts';
+import { findRunnerDeadline } from './runner-deadline.ts';
+import { Search, type Trials } from './search.ts';
+
+const watchIntervalMs = 20;
+/** Time to stop the services before the test runner gives up. */
+const deadlineMarginMs = 700;
+
+export interface ExplorerParts extends RunParts {
+  readonly faults: FaultInjector;
+}
+
+/** Explores one test, run by run. Its caller resets the cluster and runs the test, so that it also serves tests in other processes. */
+export class Explorer {
+  readonly #parts: ExplorerParts;
+  readonly #search: Search;
+  readonly #trials: Trials<Exploration>;
+  #next: Trial;
+
+  /** @throws OptionError */
+  constructor(parts: ExplorerParts, options: ExploreOptions) {
+    const [option, name] = options.fault === undefined ? ['KAFKA_FAULT', process.env['KAFKA_FAULT']] : ['fault', options.fault];
+    for (const each of options.skip ?? []) if (each.includes(':')) parseFault('skip', each);
+    this.#parts = parts;
+    this.#search = new Search(options, name ? parseFault(option, name) : undefined);
+    this.#trials = this.#search.trials();
+    this.#next = this.#trials.next().value as Trial;
+  }
+
+  /** Begins the next run. Until it ends, it takes part in the cluster's `produce`, `records` and waits. */
+  beginRun(): Run {
+    const { direct, faults } = this.#parts;
+    if (direct.run !== undefined) throw new Error('explore(): another test is being explored. Give concurrent tests their own clusters.');
+    const run = new Run(this.#parts, this.#next);
+    direct.run = run;
+    faults.explorer = (received) => run.intercept(received);
+    return run;
+  }
+
+  /** Ends a run, and stops its services. */
+  async endRun(run: Run, failure?: { readonly error: unknown }): Promise<RunResult> {
+    return run.finish(failure).finally(() => {
+      this.#parts.direct.run = this.#parts.faults.explorer = undefined;
+    });
+  }
+
+  /**
+   * Judges a run.
+   * @returns undefined if another run follows
+   * @throws ExploreError after the last run, if a bug was found
+   */
+  judge(result: RunResult): Exploration | undefined {
+    const next = this.#trials.next(result);
+    if (!next.done) this.#next = next.value;
+    return next.done ? next.value : undefined;
+  }
+
+  /** Runs a test in this process as often as needed. @throws ExploreError */
+  async explore(test: (run: ExploreRun) => unknown, reset: () => Promise<void>): Promise<Exploration> {
+    const deadline = findRunnerDeadline();
+    const { clock } = this.#parts.direct;
+    const endsAt = clock.monotonic() + (deadline?.endsAt ?? Number.POSITIVE_INFINITY) - new NodeClock().now() - deadlineMarginMs;
+    for (; ; await reset()) {
+      const run = this.beginRun();
+      const stopCatching = catchCrashes(this.#next.fault === undefined ? undefined : run);
+      let interruption: ExploreError | undefined;
+      const hanging = Promise.withResolvers<{ error: unknown }>();
+      const watch = clock.every(watchIntervalMs, () => {
+        if (clock.monotonic() >= endsAt) run.abort((interruption ??= this.#search.interrupt(deadline!.advice)));
+        if (interruption !== undefined || run.isTestHanging) hanging.resolve({ error: new Error('The test does not end.') });
+      });
+      const testing = (async () => void (await test({ start: (start) => run.start(start) })))().catch((error) => ({ error }));
+      const ending = Promise.race([testing, hanging.promise]).then((failure) => this.endRun(run, failure));
+      // A service that is slow to stop must not hide the story either.
+      const tooLate = hanging.promise.then(async () => (interruption ? void (await sleep(clock, deadlineMarginMs / 2)) : ending));
+      const result = await Promise.race([ending, tooLate]).finally(() => {
+        watch.cancel();
+        stopCatching();
+      });
+      if (interruption !== undefined) throw interruption;
+      const exploration = this.judge(result!);
+      if (exploration !== undefined) return exploration;
+    }
+  }
+}
+
+/**
+ * Treats uncaught errors as crashes of the service, which they would be in production. The test runner would blame the test for them.
+ * @returns a function that gives them back to the runner
+ */
+function catchCrashes(run: Run | undefined): () => void {
+  const onError = (error: unknown) => run?.noteCrash(String((error as Error | undefined)?.message ?? error).split('\n')[0]!);
+  const emitter: NodeJS.EventEmitter = process;
+  const restores = (run === undefined ? [] : ['uncaughtException', 'unhandledRejection']).map((event) => {
+    const listeners = emitter.rawListeners(event) as (() => void)[];
+    emitter.removeAllListeners(event).on(event, onError);
+    return () => {
+      emitter.off(event, onError);
+      for (const listener of listeners) emitter.on(event, listener);
+    };
+  });
+  return () => {
+    for (const restore of restores) restore();
+  };
+}

@@ -1,0 +1,295 @@
+/** The faults. Each causes only what a real Kafka, or a real restart, can cause. */
+import type { InterceptedRequest, Outcome } from '#broker';
+import { nameOf, Producer, sendToTransactionCoordinator } from '#client';
+import { ignoreError, sleep } from '#platform';
+import { type ErrorName, KafkaError } from '#protocol';
+import { endTxn } from '#protocol/apis/end-txn.ts';
+import { initProducerId } from '#protocol/apis/init-producer-id.ts';
+import type { ProduceRequest } from '#protocol/apis/produce.ts';
+import { leaderOf } from '../emptied-topics.ts';
+import { untilAllMarkersWritten } from '../ending-transactions.ts';
+import { createErrorResponse } from '../error-response.ts';
+import type { PlacedRecords, ProducedRecord } from '../produce-records.ts';
+import type { FaultKind } from './api.ts';
+import { contentOfRecord, restoreOrderAcrossKeys } from './repeats.ts';
+import type { FaultHooks, Stage } from './stage.ts';
+import type { Write } from './trace.ts';
+
+/** How long a producer may retry before its service is restarted. Restarting is always allowed, so this only decides what is found. */
+const retryMs = 1_500;
+/** How long a write fails after the request to stop. A handler that retries for ever can then finish. */
+const outageAfterStopMs = 500;
+/** Longer than the default interval of automatic commits, 5 s. */
+const autoCommitMs = 5_500;
+const maxLateMs = 3_000;
+const refetchMs = 10;
+
+type CreateFault = (stage: Stage, place: string, at: number) => FaultHooks;
+
+export const faults: Record<FaultKind, CreateFault> = {
+  restart: (stage, topic, number) =>
+    afterInput(stage, topic, number, async () => {
+      await stage.untilIdle();
+      stage.happen('the service is restarted');
+      await stage.restart();
+    }),
+
+  duplicate: (stage, topic, number) =>
+    afterInput(stage, topic, number, async (last) => {
+      stage.happen('the producer retries, and writes the last record again');
+      await stage.write(last);
+    }),
+
+  redelivery(stage, partition, offset) {
+    let state: 'armed' | 'handling' | 'committing' | 'over' = 'armed';
+    const covers = (commit: { partition: string; offset: number }) => commit.partition === partition && commit.offset > offset;
+    return {
+      async deliver(delivery): Promise<undefined> {
+        if (state !== 'armed' || delivery.partition !== partition || delivery.until <= offset) return;
+        state = 'handling';
+        void stage.play(async () => {
+          // A client that commits on a timer also commits when it stops.
+          await stage.until(() => state === 'committing' || isQuiet(stage, stage.quietMs), autoCommitMs);
+          await stage.restart('stop', () => (state = 'over'));
+        });
+      },
+      commit(commits) {
+        if (state === 'armed' || state === 'over' || !commits.some(covers)) return undefined;
+        return stage.expireSessions(partition);
+      },
+      committed(commits, error) {
+        if (state !== 'handling' || !commits.some(covers)) return;
+        state = 'committing';
+        // The commit of a consumer without a group, or of an old transactional client, does not fail.
+        if (error !== undefined) stage.happen('that commit has failed, because the session has expired. Another instance takes over');
+      },
+    };
+  },
+
+  'session-expiry'(stage, partition, offset) {
+    let isArmed = true;
+    return {
+      async deliver(delivery): Promise<undefined> {
+        if (!isArmed || delivery.partition !== partition || delivery.until <= offset) return;
+        isArmed = false;
+        const expiring = stage.expireSessions(partition);
+        void stage.play(async () => {
+          if (!(await expiring)) return;
+          stage.happen('the session of the consumer expires, as after a long pause');
+          await stage.untilBack();
+        });
+        await expiring.catch(ignoreError);
+      },
+    };
+  },
+
+  'failed-write'(stage, topic, number) {
+    let state: 'armed' | 'failing' | 'over' = 'armed';
+    const failed = new Set<string>();
+    // Other records get through, so that a later commit can skip the failed one. A dead letter for it would be no bug, so it fails too.
+    const isAffected = (write: Write) => !stage.baseline.trace.written.has(write.topic) || write.contents.some((each) => failed.has(each));
+    const end = () => (state = 'over');
+    return {
+      write(writes, received) {
+        const hit = state === 'armed' ? findWrite(writes, topic, number) : state === 'failing' ? writes.find(isAffected) : undefined;
+        if (hit === undefined) return undefined;
+        for (const content of hit.contents) failed.add(content);
+        if (state === 'armed') {
+          state = 'failing';
+          stage.happen(`the next write to ${topic} fails, and so do its retries`);
+          void stage.play(async () => {
+            await stage.until(() => isQuiet(stage, 2 * stage.quietMs), retryMs);
+            const timer = stage.cluster.clock.after(outageAfterStopMs, end);
+            await stage.restart('stop', end).finally(() => timer.cancel());
+          });
+        }
+        return reject(stage, received, hit.topic, 'UNKNOWN_SERVER_ERROR');
+      },
+    };
+  },
+
+  'retriable-error': (stage, topic, number) =>
+    onWrite(topic, number, (received) => {
+      const error = (received.request as ProduceRequest).acks === -1 ? 'NOT_ENOUGH_REPLICAS' : 'NOT_LEADER_OR_FOLLOWER';
+      stage.happen(`the next write to ${topic} fails once, as when a broker restarts`);
+      void stage.play(() => untilRetried(stage));
+      return reject(stage, received, topic, error);
+    }),
+
+  'lost-response': (stage, topic, number) =>
+    onWrite(topic, number, async (received) => {
+      stage.happen(`the next write to ${topic} succeeds, but its response is lost`);
+      void stage.play(() => untilRetried(stage));
+      await received.serve();
+      return 'close' as const;
+    }),
+
+  crash(stage, topic, number) {
+    let killed: Promise<'close'> | undefined;
+    let isOver = false;
+    return {
+      write(writes) {
+        if (isOver || (killed === undefined && findWrite(writes, topic, number) === undefined)) return undefined;
+        if (killed !== undefined) return killed;
+        const { promise, resolve } = Promise.withResolvers<'close'>();
+        const heldAt = stage.trace.now;
+        killed = promise;
+        stage.trace.tell(`the service sends a write to ${topic}, which is slow`);
+        void stage
+          .play(async () => {
+            await stage.until(() => stage.trace.committedAt > heldAt, stage.baseline.commitsPromptly ? 2 * stage.quietMs : autoCommitMs);
+            stage.happen('the service is killed, and the write never arrives');
+            await stage.restart('kill', () => {
+              isOver = true;
+              resolve('close');
+            });
+          })
+          .then(() => resolve('close'));
+        return killed;
+      },
+    };
+  },
+
+  'offset-gaps': (stage, topic) => ({
+    async produce(input) {
+      if (input.topic.name !== topic) return stage.write(input);
+      stage.happen(`the producer of ${topic} uses transactions, whose markers take offsets`);
+      const produced: ProducedRecord[] = [];
+      for (const record of input.records) produced.push(await writeInTransaction(stage, input.topic, record));
+      return produced;
+    },
+  }),
+
+  tombstone(stage, topic) {
+    let reactions = new Set<string>();
+    return {
+      async produce(input, before) {
+        const [first] = input.records;
+        if (input.topic.name === topic && before === 0 && first?.key != null)
+          await stage.play(async () => {
+            const known = stage.trace.writes.length;
+            stage.happen(`a tombstone for the key of the first record arrives in ${topic}`);
+            await stage.write({ ...input, records: [{ ...first, value: null }] });
+            await stage.untilIdle();
+            reactions = new Set(stage.trace.writes.slice(known).flatMap(({ contents }) => contents));
+          });
+        return stage.write(input);
+      },
+      // A correct service may pass the deletion on.
+      show: (records, expected) =>
+        records.filter(
+          (record) => expected.includes(contentOfRecord(record)) || !(record.value === null || reactions.has(contentOfRecord(record))),
+        ),
+    };
+  },
+
+  'late-partition'(stage, partition) {
+    let state: 'armed' | 'withholding' | 'over' = 'armed';
+    const overtaking = new Set<string>();
+    const hasBeenOvertaken = (since: number) => stage.trace.deliveries.slice(since).some((each) => overtaking.has(each.partition));
+    const withhold = async () => {
+      const known = stage.trace.deliveries.length;
+      state = 'withholding';
+      await stage.until(() => (stage.isTestWaiting || hasBeenOvertaken(known)) && isQuiet(stage, stage.quietMs), maxLateMs);
+      if (hasBeenOvertaken(known)) stage.happen(`the records of ${partition} arrive only now, although they were written first`);
+      state = 'over';
+    };
+    return {
+      produce(input) {
+        for (const record of input.records) {
+          const name = nameOf({ topic: input.topic.name, partition: record.partition });
+          if (state === 'armed' && name === partition) void stage.play(withhold);
+          else if (state === 'withholding' && name !== partition) overtaking.add(name);
+        }
+        return stage.write(input);
+      },
+      async deliver(delivery) {
+        if (state !== 'withholding' || delivery.partition !== partition) return undefined;
+        // The client fetches again at once.
+        await sleep(stage.cluster.clock, refetchMs);
+        return 'withhold';
+      },
+      show: restoreOrderAcrossKeys,
+    };
+  },
+};
+
+function isQuiet({ trace }: Stage, ms: number): boolean {
+  return trace.now - trace.activeAt >= ms;
+}
+
+/** Plays a script between the record of the test with this number and the next one. */
+function afterInput(stage: Stage, topic: string, number: number, script: (last: PlacedRecords) => Promise<void>): FaultHooks {
+  return {
+    async produce(input, before) {
+      const count = number - before;
+      if (input.topic.name !== topic || count < 1 || count > input.records.length) return stage.write(input);
+      const first = await stage.write({ ...input, records: input.records.slice(0, count) });
+      await stage.play(() => script({ ...input, records: input.records.slice(count - 1, count) }));
+      return [...first, ...(await stage.write({ ...input, records: input.records.slice(count) }))];
+    },
+  };
+}
+
+function findWrite(writes: readonly Write[], topic: string, number: number): Write | undefined {
+  return writes.find((write) => write.topic === topic && write.before + write.contents.length >= number);
+}
+
+/** Handles the request that has the services' record with this number. */
+function onWrite(topic: string, number: number, handle: (received: InterceptedRequest) => Outcome): FaultHooks {
+  let isArmed = true;
+  return {
+    write(writes, received) {
+      if (!isArmed || findWrite(writes, topic, number) === undefined) return undefined;
+      isArmed = false;
+      return handle(received);
+    },
+  };
+}
+
+/** With acks=0, a broker can report an error only by closing the connection. */
+function reject({ cluster }: Stage, received: InterceptedRequest, topic: string, error: ErrorName): Outcome {
+  if ((received.request as ProduceRequest).acks === 0) return 'close';
+  return createErrorResponse(received, new KafkaError(error), topic, (topicId) => cluster.image.topics.byId(topicId)?.name);
+}
+
+/** A service may also stop after a failed write. So it is restarted if it does not send the last write again. */
+async function untilRetried(stage: Stage): Promise<void> {
+  const { writes } = stage.trace;
+  const [known, [content]] = [writes.length, writes.at(-1)!.contents];
+  const hasRetried = await stage.until(() => writes.slice(known).some(({ contents }) => contents.includes(content!)), retryMs);
+  if (!hasRetried) await stage.restart();
+}
+
+async function writeInTransaction(
+  stage: Stage,
+  topic: PlacedRecords['topic'],
+  record: PlacedRecords['records'][number],
+): Promise<ProducedRecord> {
+  const { cluster } = stage;
+  const { partition } = record;
+  const transactionalId = 'kafka-lite-cluster-explore';
+  const request = { transactionalId, transactionTimeoutMs: 60_000 };
+  const { producerId, producerEpoch } = await sendToTransactionCoordinator(
+    cluster,
+    transactionalId,
+    initProducerId,
+    request,
+    ({ errorCode }) => errorCode,
+  );
+  const identity = { producerId, producerEpoch };
+  // Requests within the process have the latest versions, so the write adds its partition to the transaction (KIP-890).
+  const producer = new Producer({ cluster, topic, identity, transactionalId });
+  const offset = leaderOf(cluster, topic.name, partition).log.logEndOffset;
+  producer.add(partition, record);
+  await producer.flush();
+  await sendToTransactionCoordinator(
+    cluster,
+    transactionalId,
+    endTxn,
+    { transactionalId, ...identity, committed: true },
+    ({ errorCode }) => errorCode,
+  );
+  await untilAllMarkersWritten(cluster);
+  return { partition, offset };
+}

@@ -1,0 +1,78 @@
+import { type FaultKind, faultKinds } from './api.ts';
+import type { PlannedFault } from './fault-name.ts';
+import type { Baseline } from './stage.ts';
+
+/** The first records and the last one stand for all, so that a test with many records stays fast. */
+const maxInputs = 3;
+const maxWrites = 6;
+
+type Places = Omit<PlannedFault, 'kind'>[];
+
+/** Lists the faults that fit what a test does. A kind that needs something the test lacks has the reason instead. */
+export function planFaults(baseline: Baseline, isExactlyOnce: boolean): Map<FaultKind, PlannedFault[] | string> {
+  const { inputs, trace, services, compactedTopics } = baseline;
+  const consumed = [...inputs].filter(([, partitions]) => partitions.some((partition) => trace.positions.has(partition)));
+  const records = consumed.flatMap(([topic, partitions]) =>
+    some(
+      partitions.map((_, index) => index + 1),
+      maxInputs,
+    ).map((at) => ({ place: topic, at })),
+  );
+  const topics = consumed.map(([place]) => ({ place }));
+  const ofPartitions = [...Map.groupBy(trace.deliveries, ({ partition }) => partition)];
+  const deliveries = ofPartitions.flatMap(([place, all]) =>
+    some(
+      all.map(({ from }) => from),
+      maxInputs,
+    ).map((at) => ({ place, at })),
+  );
+  // A service that commits each record has a commit for the last one of a batch too.
+  const commits = ofPartitions.flatMap(([place, all]) =>
+    some(
+      all.flatMap(({ from, until }) => [from, until - 1]),
+      maxInputs,
+    ).map((at) => ({ place, at })),
+  );
+  const ofTopics = [...Map.groupBy(trace.writes, ({ topic }) => topic)];
+  const writes = ofTopics.flatMap(([place, all]) =>
+    some(
+      all.map(({ before }) => before + 1),
+      maxWrites,
+    ).map((at) => ({ place, at })),
+  );
+  const partitions = [...new Set(consumed.flatMap(([, each]) => each))];
+  const orElse = (places: Places, reason: string) => (places.length > 0 ? places : reason);
+  const restarting = (places: Places | string) => (services === 'none' ? 'the test does not say how its service starts and stops' : places);
+  const noInput = 'no service has fetched a record from produce()';
+  const noFetch = 'no service has fetched a record';
+  const noWrite = 'no service has written a record after a fetch';
+  const plan: Record<FaultKind, Places | string> = {
+    restart: restarting(orElse(records, noInput)),
+    redelivery: restarting(orElse(some(commits, maxWrites), noFetch)),
+    // Transactions do not remove the duplicates of another producer.
+    duplicate: isExactlyOnce ? [] : orElse(records, noInput),
+    'session-expiry': orElse(some(deliveries, maxInputs), noFetch),
+    'failed-write': restarting(orElse(writes, noWrite)),
+    'retriable-error': restarting(orElse(writes, noWrite)),
+    'lost-response': isExactlyOnce ? restarting(orElse(writes, noWrite)) : [],
+    crash:
+      services === 'killable'
+        ? orElse(
+            writes.filter(({ at }) => at === 1),
+            noWrite,
+          )
+        : [],
+    'offset-gaps': orElse(topics, noInput),
+    tombstone: topics.filter(({ place }) => compactedTopics.includes(place)),
+    'late-partition': some(partitions.slice(0, -1), maxInputs).map((place) => ({ place })),
+  };
+  return new Map(
+    faultKinds.map((kind) => [kind, typeof plan[kind] === 'string' ? plan[kind] : plan[kind].map((each) => ({ kind, ...each }))]),
+  );
+}
+
+/** The first distinct items and the last one. */
+function some<Item>(items: readonly Item[], count: number): Item[] {
+  const distinct = [...new Set(items)];
+  return distinct.length <= count ? distinct : [...distinct.slice(0, count - 1), distinct.at(-1)!];
+}

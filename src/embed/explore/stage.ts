@@ -1,0 +1,63 @@
+import type { InterceptedRequest, Outcome } from '#broker';
+import type { DirectCluster } from '../direct-cluster.ts';
+import type { PlacedRecords, ProducedRecord } from '../produce-records.ts';
+import type { ReadRecord } from '../record.ts';
+import type { Commit, Delivery, Trace, Write } from './trace.ts';
+
+/** What the runs without faults have shown. It decides which faults exist, and how long the other runs wait. */
+export interface Baseline {
+  /** The partition of each record that the test has produced, by topic. */
+  readonly inputs: ReadonlyMap<string, readonly string[]>;
+  readonly trace: Pick<Trace, 'deliveries' | 'writes' | 'written' | 'positions' | 'reactionMs'>;
+  /** The keys and values in each topic at the end. */
+  readonly contents: ReadonlyMap<string, readonly string[]>;
+  readonly compactedTopics: readonly string[];
+  readonly services: 'none' | 'stoppable' | 'killable';
+  /** The number of groups that consume at the end. */
+  readonly groups: number;
+  /** Whether the services commit right after their work. A commit is then the evidence that they are done. */
+  readonly commitsPromptly: boolean;
+  readonly durationMs: number;
+}
+
+/** A run, as its fault uses it. */
+export interface Stage {
+  readonly cluster: DirectCluster;
+  readonly trace: Trace;
+  readonly baseline: Baseline;
+  /** How long the services must be silent to count as done, if no commit says so. */
+  readonly quietMs: number;
+  readonly isTestWaiting: boolean;
+  /** Runs the script of the fault. The waits of the test neither end nor time out meanwhile. The promise never rejects. */
+  play(script: () => Promise<unknown>): Promise<void>;
+  /** Notes that the fault has happened. @param text its line in the story */
+  happen(text: string): void;
+  /** Waits for a condition, but no longer than `maxMs`. @returns whether it holds */
+  until(condition: () => boolean | Promise<boolean>, maxMs: number): Promise<boolean>;
+  /** Waits until the services have handled all their records, as far as the brokers can tell. */
+  untilIdle(): Promise<void>;
+  /** Removes the members that own a partition from their groups, as the coordinator does when a session expires. @returns false without one */
+  expireSessions(partition: string): Promise<boolean>;
+  /** Waits until the services consume again. If they do not, the run fails. */
+  untilBack(): Promise<void>;
+  /** Stops the services, starts them again, and waits until they consume. @param afterStop called in between */
+  restart(how?: 'stop' | 'kill', afterStop?: () => void): Promise<void>;
+  /** Writes input records. */
+  write(input: PlacedRecords): Promise<ProducedRecord[]>;
+}
+
+/** The points at which a fault can act. */
+export interface FaultHooks {
+  /** Writes the records of the test instead. @param before how many records the test has already written to this topic */
+  produce?(input: PlacedRecords, before: number): Promise<ProducedRecord[]>;
+  /** Called before a consumer gets records. */
+  deliver?(delivery: Delivery): Promise<'withhold' | undefined>;
+  /** Called before the broker handles a commit. */
+  commit?(commits: readonly Commit[]): Promise<unknown> | undefined;
+  /** Called with the result of a commit. */
+  committed?(commits: readonly Commit[], error: string | undefined): void;
+  /** Handles a Produce request instead of the broker, unless it returns undefined. */
+  write?(writes: readonly Write[], received: InterceptedRequest): Outcome | undefined;
+  /** Hides what a correct service does differently because of the fault. */
+  show?(records: readonly ReadRecord[], expected: readonly string[]): ReadRecord[];
+}
