@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { linkPackage } from '../support/linked-package.ts';
-import { runSuccessfully } from '../support/processes.ts';
+import { codeBlocksOf } from '../support/pages.ts';
+import { run, runSuccessfully } from '../support/processes.ts';
 
 const root = join(import.meta.dirname, '..', '..');
 const examples = join(root, 'examples');
@@ -78,11 +79,88 @@ test('the example for Vitest and all documented tests pass, and tests that injec
   );
 
   const report = JSON.parse(readFileSync(outputFile, 'utf8')) as VitestReport;
-  expect(report).toMatchObject({ numPassedTests: 11, numTotalTests: 11, success: true });
+  expect(report).toMatchObject({ numPassedTests: 10, numTotalTests: 10, success: true });
   const faults = report.testResults.find(({ name }) => name.endsWith('faults.test.ts'))!.assertionResults;
   expect(faults.length).toBeGreaterThan(2);
   // Each of these tests takes less than a second on an idle machine.
   for (const { title, duration } of faults) expect(duration, title).toBeLessThan(4000);
+});
+
+/** Runs test files with a runner at its default settings. @returns its exit code and output */
+async function runTests(runner: 'vitest' | 'node', files: Readonly<Record<string, string>>, more: object = {}) {
+  const cwd = mkdtempSync(join(scratch, 'explore-'));
+  for (const [name, code] of Object.entries({ ...files, 'package.json': '{"type":"module"}' })) writeFileSync(join(cwd, name), code);
+  const args = runner === 'node' ? ['--test'] : [join(root, 'node_modules', 'vitest', 'vitest.mjs'), 'run'];
+  const { code, stdout, stderr } = await run(process.execPath, args, { cwd, env: { ...env, NO_COLOR: '1', ...more }, timeoutMs: 100_000 });
+  return { code, output: stdout + stderr };
+}
+
+const blocksOf = (page: string, wanted: string) => codeBlocksOf(page).flatMap(({ language, code }) => (language === wanted ? code : []));
+const [wallet, walletTest, walletFix] = blocksOf('docs/explore.md', 'ts') as [string, string, string];
+
+test("the README's test prints the story that the README shows", { timeout: 120_000 }, async () => {
+  const { code, output } = await runTests('vitest', { 'wallet.test.ts': blocksOf('README.md', 'ts')[0]! });
+
+  expect([code, output]).toEqual([1, expect.stringContaining(blocksOf('README.md', 'text')[0]!.trim())]);
+});
+
+test('the guide to explore shows the real story, whose last line repeats the run, and its fix passes', { timeout: 120_000 }, async () => {
+  const story = blocksOf('docs/explore.md', 'text')[0]!;
+  const files = { 'wallet.ts': wallet, 'wallet.test.ts': walletTest };
+
+  expect(await runTests('vitest', files)).toEqual({ code: 1, output: expect.stringContaining(story) });
+  expect(await runTests('vitest', files, { KAFKA_FAULT: /KAFKA_FAULT='(.*)'/.exec(story)![1] })).toEqual({
+    code: 1,
+    output: expect.stringContaining(story.replace(/^The same bug.*\n/m, '')),
+  });
+  expect(await runTests('vitest', { ...files, 'wallet.ts': wallet.replace('database.set', `${walletFix}$&`) })).toMatchObject({ code: 0 });
+});
+
+test('node:test shows the story too', { timeout: 120_000 }, async () => {
+  const converted = walletTest
+    .replace('cluster/vitest', 'cluster/node-test')
+    .replace("import { expect, test } from 'vitest';", "import assert from 'node:assert'; import { test } from 'node:test';")
+    .replace(/expect\((.*)\)\.toBe\(/, 'assert.equal($1, ');
+
+  const result = await runTests('node', { 'wallet.ts': wallet, 'wallet.test.ts': converted });
+
+  expect(result).toEqual({ code: 1, output: expect.stringContaining("KAFKA_FAULT='redelivery:payments-0@0'") });
+});
+
+test("Vitest's timeout hides neither a story nor the advice to raise it", { timeout: 120_000 }, async () => {
+  const withTimeout = (ms: number, test: string) => test.replace(/\}\)\);\s*$/, `}), ${ms});`);
+  // After the fault, this test waits in vain.
+  const waiting = walletTest.replace(
+    'expect(database',
+    "await cluster.records('payments', { until: () => database.get('ann') === 500 });\n$&",
+  );
+  const slow = walletTest.replace('expect(database', 'await new Promise((resolve) => setTimeout(resolve, 1_000));\n$&');
+
+  const { output } = await runTests('vitest', {
+    'wallet.ts': wallet,
+    'a.test.ts': withTimeout(5_000, waiting),
+    'b.test.ts': withTimeout(2_000, slow),
+  });
+
+  expect(output).toContain("KAFKA_FAULT='redelivery:payments-0@0'");
+  expect(output).toContain("The test's timeout of 2 s is too short for all runs.");
+  expect(output).not.toContain('Test timed out');
+});
+
+test('the service in docs/embedding.md survives all faults', { timeout: 120_000 }, async () => {
+  const test = `
+    import { useCluster } from 'kafka-lite-cluster/vitest';
+    import { expect, test } from 'vitest';
+    import { startBilling } from './billing.ts';
+    const cluster = useCluster({ topics: ['orders', 'invoices'] });
+    test('bills', () => cluster.explore(async (run) => {
+      await run.start(() => startBilling(cluster.brokers));
+      await cluster.waitFor.group('billing', 'stable');
+      await cluster.produce('orders', { value: { id: 'a', cents: 250 } });
+      expect(await cluster.records('invoices', { n: 1 })).toMatchObject([{ key: 'a', value: '2.5 EUR' }]);
+    }));`;
+
+  expect(await runTests('vitest', { 'billing.ts': snippets(' module')[0]!, 'billing.test.ts': test })).toMatchObject({ code: 0 });
 });
 
 test('every documented program runs without an error', { timeout: 60_000 }, async () => {

@@ -18,7 +18,8 @@ const blocks = [...pages.matchAll(/^```(\w+)[^\n]*\n(.*?)^```$/gms)].map(([, lan
 const firstWords = {
   clone: 'npm ci ',
   firstRecord: `curl localhost:8080/create-topic -d '{"topic":"hello"`,
-  embedded: "import { startCluster } from 'kafka-lite-cluster'",
+  embedded: "import { useCluster } from 'kafka-lite-cluster/vitest'",
+  story: 'The test passes without faults',
   brokers: './kafka-lite-cluster broker --id=1',
   http: `curl localhost:8080/create-topic -d '{"topic":"test"`,
   dialogue: '$ ./kafka-lite-cluster producer',

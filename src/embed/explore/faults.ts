@@ -61,7 +61,7 @@ export const faults: Record<FaultKind, CreateFault> = {
         if (state !== 'handling' || !commits.some(covers)) return;
         state = 'committing';
         // The commit of a consumer without a group, or of an old transactional client, does not fail.
-        if (error !== undefined) stage.happen('that commit has failed, because the session has expired. Another instance takes over');
+        if (error !== undefined) stage.happen(', because its session has expired');
       },
     };
   },

@@ -34,6 +34,7 @@ const quickPatienceMs = 2_000;
 const fullPatienceMs = 12_000;
 /** A member learns with its next heartbeat that its session has expired. */
 const heartbeatMs = 4_000;
+const longestFetchMs = 600;
 const maxCrashes = 3;
 
 /** How to run a test once. */
@@ -136,6 +137,9 @@ export class Run implements Stage, RunControl, ExploreRun {
   // The test's calls
 
   async produce(input: PlacedRecords): Promise<ProducedRecord[]> {
+    // A consumer from before this run may wait in a fetch that the run has not seen.
+    if (this.#services.isEmpty && (await this.#findConsumingGroups()).length > 0)
+      await this.until(() => this.trace.now > this.#startedAt + longestFetchMs, longestFetchMs);
     const { name: topic } = input.topic;
     const partitions = getOrInsert(this.#inputs, topic, () => []);
     const before = partitions.length;
@@ -288,7 +292,7 @@ export class Run implements Stage, RunControl, ExploreRun {
   }
 
   happen(text: string): void {
-    if (this.trace.story.every((line) => line.text !== text)) this.trace.tell(text, { isFault: true });
+    if (!this.#hasHappened) this.trace.tell(text.startsWith(',') ? this.trace.story.pop()!.text + text : text, { isFault: true });
     this.#hasHappened = true;
   }
 

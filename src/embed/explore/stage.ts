@@ -30,7 +30,7 @@ export interface Stage {
   readonly isTestWaiting: boolean;
   /** Runs the script of the fault. The waits of the test neither end nor time out meanwhile. The promise never rejects. */
   play(script: () => Promise<unknown>): Promise<void>;
-  /** Notes that the fault has happened. @param text its line in the story */
+  /** Notes that the fault has happened. @param text its line in the story. With a comma at the start, it continues the last line */
   happen(text: string): void;
   /** Waits for a condition, but no longer than `maxMs`. @returns whether it holds */
   until(condition: () => boolean | Promise<boolean>, maxMs: number): Promise<boolean>;

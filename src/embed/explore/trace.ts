@@ -110,9 +110,10 @@ export class Trace {
       topic.partitions.flatMap(({ partitionIndex, records, highWatermark, logStartOffset }) => {
         const partition = this.#nameOf(topic, partitionIndex);
         const from = this.#fetchOffsets.get(connection)?.get(partition);
-        if (!records?.length || from === undefined) return [];
+        if (!records?.length) return [];
         this.#logStartOffsets.set(partition, logStartOffset);
-        return { partition, from: Math.max(0, Number(from - logStartOffset)), until: Number(highWatermark - logStartOffset) };
+        // A consumer from before this run has not listed its offset again.
+        return { partition, from: Math.max(0, Number((from ?? 0n) - logStartOffset)), until: Number(highWatermark - logStartOffset) };
       }),
     );
   }
@@ -176,6 +177,7 @@ export class Trace {
   /** Some clients repeat their last commit regularly. That is no activity. */
   noteCommits(received: InterceptedRequest, commits: readonly Commit[], error: string | undefined): void {
     const { groupId } = received.request as { groupId: string };
+    this.groups.add(groupId);
     for (const { partition, offset } of commits) {
       const text = `${groupId} commits offset ${offset} of ${partition}${error ? `: ${error}` : ''}`;
       if (this.#lastCommits.get(`${partition} ${groupId}`) === text) continue;

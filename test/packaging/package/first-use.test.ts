@@ -40,15 +40,14 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
-test("the README's test passes with the packed package", { timeout: 130_000 }, async () => {
+test("the README's test finds its bug with the packed package", { timeout: 130_000 }, async () => {
   writeFileSync(join(project, 'readme.test.ts'), codeBlocksOf('README.md').find(({ language }) => language === 'ts')!.code);
 
-  // Vitest's default timeout of 5 s would depend on the machine's speed.
-  const args = [join('node_modules', 'vitest', 'vitest.mjs'), 'run', '--testTimeout=100000'];
+  const args = [join('node_modules', 'vitest', 'vitest.mjs'), 'run'];
 
-  const printed = await runSuccessfully(process.execPath, args, options);
+  const { stdout, stderr } = await run(process.execPath, args, options);
 
-  expect(printed).toMatch(/Tests +1 passed \(1\)/);
+  expect(stdout + stderr).toContain("Repeat this run: KAFKA_FAULT='redelivery:payments-0@0'");
 });
 
 test('the package contains each file that its exports name, and the tests below know each entry point', () => {

@@ -97,7 +97,7 @@ describe('test runners', { timeout: 220_000 }, () => {
   });
 
   test.each<[string, Runtime, string[], NodeJS.ProcessEnv, RegExp]>([
-    ['the documented example for Jest', 'Node 24', jest(), {}, /Tests: +4 passed, 4 total/],
+    ['the documented example for Jest', 'Node 24', jest(), {}, /Tests: +6 passed, 6 total/],
     ['Jest with fake timers', 'Node 24', jest({}), {}, /Tests: +3 passed, 3 total/],
     ['Jest with global fake timers', 'Node 22', jest({ fakeTimers: { enableGlobally: true } }), beforeImport, /Tests: +2 passed, 2 total/],
     ['Jest with jsdom', 'Node 24', jest({ testEnvironment: 'jsdom' }), {}, /Tests: +3 passed, 3 total/],

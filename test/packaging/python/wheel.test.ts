@@ -29,10 +29,12 @@ describe.concurrent('the wheel, in a new virtual environment without Node.js on 
     expect(await expectSuccess('pytest', ['-q', 'tests'], copy)).toMatch(/^\d+ passed in/m);
   });
 
-  test('runs the examples of docs/python.md', async () => {
+  test('runs the examples of docs/python.md and docs/explore.md', async () => {
     const directory = join(python.directory, 'examples');
     mkdirSync(directory);
-    const blocks = codeBlocksOf('docs/python.md').filter(({ language }) => ['python', 'ini', 'yaml'].includes(language));
+    const blocks = ['docs/python.md', 'docs/explore.md']
+      .flatMap(codeBlocksOf)
+      .filter(({ language }) => ['python', 'ini', 'yaml'].includes(language));
     // The first line of each example is a comment with the name of its file.
     for (const { code } of blocks) writeFileSync(join(directory, /^# (\S+)\n/.exec(code)![1]!), code);
     const count = blocks.flatMap(({ code }) => code.match(/^def test_/gm) ?? []).length;

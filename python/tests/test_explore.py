@@ -1,0 +1,119 @@
+import signal
+import subprocess
+import sys
+import time
+
+import pytest
+
+SERVICE = """
+import json, pathlib, threading, pytest
+from contextlib import closing, contextmanager
+from confluent_kafka import Consumer
+
+@contextmanager
+def wallet(kafka, credit):
+    stopping = threading.Event()
+    def consume():
+        settings = {"group.id": "wallet", "auto.offset.reset": "earliest", "enable.auto.commit": False}
+        with closing(Consumer({"bootstrap.servers": kafka.bootstrap_servers, **settings})) as consumer:
+            consumer.subscribe(["payments"])
+            while not stopping.is_set():
+                if (message := consumer.poll(0.02)) and not message.error():
+                    credit(json.loads(message.value()))
+                    consumer.commit(message)
+    thread = threading.Thread(target=consume)
+    thread.start()
+    try:
+        yield
+    finally:
+        stopping.set()
+        thread.join()
+
+@pytest.fixture
+def ledger():
+    return []
+
+pytestmark = pytest.mark.kafka(topics=["payments"])
+"""
+
+
+def test_a_bug_is_told_once_and_each_run_gets_new_fixtures(pytester: pytest.Pytester) -> None:
+    tests = """
+@pytest.mark.kafka_explore(fault="duplicate:payments#1")
+@pytest.mark.parametrize("is_idempotent", [False, True])
+def test_credits(kafka, ledger, is_idempotent):
+    kafka.start(lambda: wallet(kafka, lambda payment: is_idempotent and payment in ledger or ledger.append(payment)))
+    kafka.produce("payments", {"id": 1})
+    kafka.wait_for_lag("wallet")
+    assert ledger == [{"id": 1}]
+
+def test_a_later_test_sees_repeats_again(kafka):
+    for _ in range(2):
+        kafka.produce("payments", "same")
+    assert len(kafka.records("payments")) == 2
+"""
+    pytester.makepyfile(SERVICE + tests)
+
+    result = pytester.runpytest_subprocess("-rP", "--strict-markers")
+
+    result.assert_outcomes(passed=2, failed=1)
+    result.stdout.fnmatch_lines(
+        ["The test passes without faults, but fails if*", "  > the producer retries*", "Repeat this run: KAFKA_FAULT=*"]
+    )
+    result.stdout.fnmatch_lines(["The test survives 1 fault:"])
+
+
+def test_mistakes_get_clear_errors_and_leave_the_cluster_usable(pytester: pytest.Pytester) -> None:
+    tests = """
+@pytest.mark.kafka_explore
+def test_start_fails(kafka):
+    kafka.start(lambda: 1 / 0)
+
+@pytest.mark.kafka_explore
+def test_no_function(kafka):
+    kafka.start(wallet(kafka, print))
+
+@pytest.mark.kafka_explore(guarantee="twice")
+def test_bad_option(kafka):
+    pass
+
+@pytest.mark.kafka_explore
+def test_no_fixture():
+    pass
+
+@pytest.mark.kafka_explore
+def test_skips(kafka):
+    pytest.skip("later")
+
+def test_without_the_marker(kafka, ledger):
+    kafka.start(lambda: wallet(kafka, ledger.append))
+    kafka.produce("payments", 1)
+    kafka.wait_for_lag("wallet")
+"""
+    pytester.makepyfile(SERVICE + tests)
+
+    result = pytester.runpytest_subprocess()
+
+    result.assert_outcomes(passed=1, failed=2, errors=2, skipped=1)
+    for text in ["ZeroDivisionError", "start() needs a function", "'exactly-once'", "needs the fixture `kafka`"]:
+        assert text in result.stdout.str()
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows cannot send Ctrl-C to one process")
+def test_ctrl_c_stops_the_service(pytester: pytest.Pytester) -> None:
+    tests = """
+@pytest.mark.kafka_explore
+def test_waits(kafka):
+    kafka.start(lambda: wallet(kafka, print))
+    pathlib.Path("waiting").touch()
+    kafka.records("payments", at_least=1, timeout=100)
+"""
+    pytester.makepyfile(SERVICE + tests)
+    process = subprocess.Popen([sys.executable, "-m", "pytest"], cwd=pytester.path, stdout=subprocess.DEVNULL)
+    while not (pytester.path / "waiting").exists() and process.poll() is None:
+        time.sleep(0.05)
+
+    process.send_signal(signal.SIGINT)
+
+    # The thread of a running service would keep the process alive.
+    assert process.wait(30) == pytest.ExitCode.INTERRUPTED

@@ -1,0 +1,136 @@
+/** Services and tests that misbehave. test/campaigns/explore has the services with bugs. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { Kafka, logLevel, Partitioners } from 'kafkajs';
+import { expect, test, vi } from 'vitest';
+import type { KafkaCluster } from '../kafka-cluster.ts';
+import { startCluster } from '../start-cluster.ts';
+import type { ExploreRun } from './api.ts';
+
+vi.setConfig({ testTimeout: 120_000 });
+
+const topics = ['orders', 'invoices'];
+
+async function startRelay({ brokers }: KafkaCluster, onRecord: (value: string) => unknown = () => {}) {
+  const kafka = new Kafka({ brokers, logLevel: logLevel.NOTHING });
+  const [consumer, producer] = [
+    kafka.consumer({ groupId: 'relay' }),
+    kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner }),
+  ];
+  await Promise.all([producer.connect(), consumer.subscribe({ topic: 'orders', fromBeginning: true })]);
+  await consumer.run({
+    async eachMessage({ message }) {
+      await producer.send({ topic: 'invoices', messages: [{ value: message.value }] });
+      await onRecord(String(message.value));
+    },
+  });
+  return { stop: () => consumer.disconnect().then(() => producer.disconnect()) };
+}
+
+function relayTest(cluster: KafkaCluster, start: Parameters<ExploreRun['start']>[0] = () => startRelay(cluster)) {
+  return async (run: ExploreRun) => {
+    await run.start(start);
+    await cluster.produce('orders', 'paid');
+    expect(await cluster.records('invoices', { n: 1 })).toMatchObject([{ value: 'paid' }]);
+  };
+}
+
+test('a service that throws while it starts gets no fault, and the cluster works afterwards', async () => {
+  await using cluster = await startCluster({ topics });
+
+  await expect(cluster.explore(relayTest(cluster, () => Promise.reject(new Error('no database'))))).rejects.toThrow(
+    /fails without faults.*no database/s,
+  );
+
+  await cluster.produce('orders', ['a', 'a']);
+  expect(await cluster.records('orders')).toHaveLength(2);
+});
+
+test('a start function that returns no way to stop is refused', async () => {
+  await using cluster = await startCluster({ topics });
+
+  await expect(cluster.explore(relayTest(cluster, () => undefined as never))).rejects.toThrow('must be { stop }');
+});
+
+test('a service that does not stop ends the exploration', async () => {
+  await using cluster = await startCluster({ topics });
+
+  await expect(cluster.explore((run) => run.start(() => () => new Promise(() => {})))).rejects.toThrow('The service does not stop');
+});
+
+test('state outside of the test is named, and no fault is blamed', async () => {
+  await using cluster = await startCluster({ topics });
+  let runs = 0;
+
+  await expect(cluster.explore(() => expect(++runs).toBe(1))).rejects.toMatchObject({
+    faults: [],
+    message: expect.stringContaining('within the test'),
+  });
+});
+
+test('a service that runs outside of the test gets only the faults without a restart', async () => {
+  await using cluster = await startCluster({ topics });
+  const relay = await startRelay(cluster);
+  await cluster.waitFor.group('relay', 'stable');
+
+  const { survived, notTried } = await cluster
+    .explore(async () => {
+      await cluster.produce('orders', 'paid');
+      expect(await cluster.records('invoices', { n: 1 })).toMatchObject([{ value: 'paid' }]);
+    })
+    .finally(relay.stop);
+
+  expect(survived).toEqual(['duplicate:orders#1', 'session-expiry:orders-0@0', 'offset-gaps:orders']);
+  expect(notTried.map(({ fault }) => fault)).toEqual(['restart', 'redelivery', 'failed-write', 'retriable-error']);
+});
+
+test('topics that were created before the exploration exist in each run', async () => {
+  await using cluster = await startCluster({ config: { 'auto.create.topics.enable': false } });
+  await cluster.createTopics(topics);
+
+  expect((await cluster.explore(relayTest(cluster), { fault: 'duplicate:orders#1' })).survived).toEqual(['duplicate:orders#1']);
+});
+
+test('a fault whose record does not exist is not tried', async () => {
+  await using cluster = await startCluster({ topics });
+
+  const result = await cluster.explore(relayTest(cluster), { fault: 'failed-write:invoices#2', onProgress() {} });
+
+  expect(result).toMatchObject({ survived: [], notTried: [{ fault: 'failed-write:invoices#2' }] });
+});
+
+test('a test that pauses instead of waiting is not blamed for the time that a fault takes', async () => {
+  await using cluster = await startCluster({ topics });
+  const pausing = async (run: ExploreRun) => {
+    const relayed = new Set<string>();
+    await run.start(() => startRelay(cluster, (value) => relayed.add(value)));
+    await cluster.waitFor.group('relay', 'stable');
+    await cluster.produce('orders', 'paid');
+    await pause(200);
+    expect([...relayed]).toEqual(['paid']);
+  };
+
+  expect((await cluster.explore(pausing, { fault: 'failed-write:invoices#1' })).survived).toHaveLength(1);
+});
+
+test('an uncaught error after a fault is a crash, after which the service is started again', async () => {
+  await using cluster = await startCluster({ topics });
+  let starts = 0;
+  const crashing = async (run: ExploreRun) => {
+    let handled = 0;
+    starts = 0;
+    const onRecord = () => ++handled === 2 && void Promise.reject(new Error('seen before'));
+    await relayTest(cluster, () => {
+      starts++;
+      return startRelay(cluster, onRecord);
+    })(run);
+  };
+
+  expect((await cluster.explore(crashing, { fault: 'duplicate:orders#1' })).survived).toHaveLength(1);
+  expect(starts).toBe(2);
+});
+
+test('a second exploration of the same cluster at the same time is refused', async () => {
+  await using cluster = await startCluster({ topics });
+
+  await expect(cluster.explore(() => cluster.explore(() => {}))).rejects.toThrow('another test is being explored');
+});

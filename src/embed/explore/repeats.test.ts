@@ -1,0 +1,32 @@
+import { expect, test } from 'vitest';
+import type { ReadRecord } from '../record.ts';
+import { contentOfRecord, hideRepeats, restoreOrderAcrossKeys } from './repeats.ts';
+
+/** Each word is a record. Its first letter is the key. */
+const recordsOf = (text: string) =>
+  text.split(' ').map((value) => ({ value, keyBytes: Buffer.from(value[0]!), valueBytes: Buffer.from(value) }) as ReadRecord);
+
+function show(view: typeof hideRepeats, written: string, expected: string): string {
+  return view(recordsOf(written), recordsOf(expected).map(contentOfRecord))
+    .map(({ value }) => value)
+    .join(' ');
+}
+
+test.each([
+  { written: 'a a b', expected: 'a b', shown: 'a b', because: 'an identical repeat is allowed' },
+  { written: 'a1 a2', expected: 'a1', shown: 'a1 a2', because: 'a repeat with a new value is not' },
+  { written: 'a a b a', expected: 'a b a', shown: 'a b a', because: 'the service writes equal records on purpose' },
+  { written: 'b a b', expected: 'a b', shown: 'a b', because: 'a redelivery has restored the order' },
+  { written: 'b a', expected: 'a b', shown: 'b a', because: 'nothing has restored the order' },
+  { written: 'a a', expected: 'a b', shown: 'a', because: 'a repeat does not replace a lost record' },
+])('for $written instead of $expected, a test sees $shown: $because', ({ written, expected, shown }) => {
+  expect(show(hideRepeats, written, expected)).toBe(shown);
+});
+
+test.each([
+  { written: 'b1 a1 a2', shown: 'a1 a2 b1', because: 'Kafka promises no order across keys' },
+  { written: 'b1 a2 a1', shown: 'b1 a2 a1', because: 'the order of one key has changed' },
+  { written: 'b1 c1 a1', shown: 'b1 c1 a1', because: 'a record is new' },
+])('after a late partition, a test sees $written as $shown: $because', ({ written, shown }) => {
+  expect(show(restoreOrderAcrossKeys, written, 'a1 a2 b1')).toBe(shown);
+});

@@ -1,0 +1,132 @@
+import { expect, test } from 'vitest';
+import { ExploreError, type ExploreOptions } from './api.ts';
+import { nameOfFault, parseFault } from './fault-name.ts';
+import type { RunResult, Trial } from './run.ts';
+import { Search } from './search.ts';
+import type { Baseline } from './stage.ts';
+
+/** A service that reads one order, and writes one invoice. */
+const seen: Baseline = {
+  inputs: new Map([['orders', ['orders-0']]]),
+  trace: {
+    deliveries: [{ partition: 'orders-0', from: 0, until: 1 }],
+    writes: [{ topic: 'invoices', before: 0, contents: ['invoice'] }],
+    written: new Map([['invoices', 1]]),
+    positions: new Map([['orders-0', 1]]),
+    reactionMs: 1,
+  },
+  contents: new Map(),
+  compactedTopics: [],
+  services: 'stoppable',
+  groups: 1,
+  commitsPromptly: true,
+  durationMs: 1,
+};
+const failure = { type: 'test', error: new Error('expected 2 to be 1') } as const;
+
+/** @param resultOf gets the name of the fault, and the number of the run */
+function search(
+  resultOf: (fault: string | undefined, trial: Trial, run: number) => Partial<RunResult> | false,
+  options: ExploreOptions = {},
+) {
+  const trials = new Search(options, undefined).trials();
+  const passed = { hasHappened: true, hasWaited: true, hasRestarted: false, hasRedelivered: true, story: [], seen };
+  try {
+    let next = trials.next();
+    for (let run = 1; !next.done; run++) {
+      const trial = next.value;
+      next = trials.next({ ...passed, ...resultOf(trial.fault && nameOfFault(trial.fault), trial, run) });
+    }
+    return next.value;
+  } catch (error) {
+    if (error instanceof ExploreError) return error;
+    throw error;
+  }
+}
+
+test('a test gets the faults that fit what it does, and each name can be parsed', () => {
+  const survived = [
+    'restart:orders#1',
+    'redelivery:orders-0@0',
+    'duplicate:orders#1',
+    'session-expiry:orders-0@0',
+    'failed-write:invoices#1',
+    'retriable-error:invoices#1',
+    'offset-gaps:orders',
+  ];
+
+  expect(search(() => false)).toMatchObject({ survived, notTried: [] });
+  expect(survived.map((name) => nameOfFault(parseFault('fault', name)))).toEqual(survived);
+});
+
+test('with exactly once, a response gets lost, and the input has no duplicates', () => {
+  const { summary } = search(() => false, { guarantee: 'exactly-once' }) as { summary: string };
+
+  expect([summary.includes('lost-response:invoices#1'), summary.includes('duplicate')]).toEqual([true, false]);
+});
+
+test.each([
+  [1, 'The test fails without faults, so nothing was explored.'],
+  [2, 'The test passes once, but fails when it runs again without faults.'],
+])('a test that fails in run %i blames no fault', (failing, message) => {
+  expect(search((_fault, _trial, run) => run === failing && { failure })).toMatchObject({
+    faults: [],
+    message: expect.stringContaining(message),
+  });
+});
+
+test('a test that begins to fail whatever happens blames no fault', () => {
+  expect(search((_fault, _trial, run) => run > 3 && { failure })).toMatchObject({
+    faults: [],
+    message: expect.stringContaining('now fails without'),
+  });
+});
+
+test('faults that show the same bug are reported once', () => {
+  const error = search((fault) => /^(redelivery|duplicate|session)/.test(fault ?? '') && { failure }) as ExploreError;
+
+  expect(error.faults).toEqual(['redelivery:orders-0@0']);
+  expect(error.message).toContain('The same bug shows with duplicate:orders#1, session-expiry:orders-0@0.');
+});
+
+test.each([
+  { what: 'did not happen', result: () => ({ hasHappened: false }), reason: 'it did not happen in this run' },
+  {
+    what: 'makes the test fail only once',
+    result: ({ isQuick }: Trial) => isQuick === true && { failure },
+    reason: expect.stringContaining('failed once'),
+  },
+  { what: 'comes after the failure', result: () => ({ failure, hasHappened: false }), reason: expect.stringContaining('before the fault') },
+  { what: 'the explorer cannot cause', result: () => ({ failure: { ...failure, type: 'fault' as const } }), reason: 'expected 2 to be 1' },
+])('a fault that $what is neither survived nor blamed', ({ result, reason }) => {
+  const fault = 'duplicate:orders#1';
+
+  expect(search((name, trial) => name === fault && result(trial))).toMatchObject({
+    survived: expect.not.arrayContaining([fault]),
+    notTried: [{ fault, reason }],
+  });
+});
+
+test('a test that has not waited for a fault gets a run in which produce waits for it', () => {
+  const result = search((fault, { waitsInProduce }) => fault !== undefined && !waitsInProduce && { failure, hasWaited: false });
+
+  expect(result).toMatchObject({ survived: expect.arrayContaining(['duplicate:orders#1']), notTried: [] });
+});
+
+test('skipped kinds and faults are listed as not tried', () => {
+  expect(search(() => false, { skip: ['duplicate', 'failed-write:invoices#1'] })).toMatchObject({
+    notTried: [
+      { fault: 'duplicate', reason: 'skipped' },
+      { fault: 'failed-write:invoices#1', reason: 'skipped' },
+    ],
+  });
+});
+
+test.each([
+  'duplicate',
+  'duplicates:orders#1',
+  'duplicate:orders@1',
+  'tombstone:orders#1',
+])('%s is refused as the name of a fault', (name) => {
+  expect(() => parseFault('KAFKA_FAULT', name)).toThrow('is not the name of a fault');
+});
