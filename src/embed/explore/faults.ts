@@ -50,7 +50,7 @@ export const faults: Record<FaultKind, CreateFault> = {
         void stage.play(async () => {
           // A client that commits on a timer also commits when it stops.
           await stage.until(() => state === 'committing' || isQuiet(stage, stage.quietMs), autoCommitMs);
-          await stage.restart('stop', () => (state = 'over'));
+          await restartAndEnd(stage, autoCommitMs, () => (state = 'over'));
         });
       },
       commit(commits) {
@@ -88,7 +88,6 @@ export const faults: Record<FaultKind, CreateFault> = {
     const failed = new Set<string>();
     // Other records get through, so that a later commit can skip the failed one. A dead letter for it would be no bug, so it fails too.
     const isAffected = (write: Write) => !stage.baseline.trace.written.has(write.topic) || write.contents.some((each) => failed.has(each));
-    const end = () => (state = 'over');
     return {
       write(writes, received) {
         const hit = state === 'armed' ? findWrite(writes, topic, number) : state === 'failing' ? writes.find(isAffected) : undefined;
@@ -99,8 +98,7 @@ export const faults: Record<FaultKind, CreateFault> = {
           stage.happen(`the next write to ${topic} fails, and so do its retries`);
           void stage.play(async () => {
             await stage.until(() => isQuiet(stage, 2 * stage.quietMs), retryMs);
-            const timer = stage.cluster.clock.after(outageAfterStopMs, end);
-            await stage.restart('stop', end).finally(() => timer.cancel());
+            await restartAndEnd(stage, outageAfterStopMs, () => (state = 'over'));
           });
         }
         return reject(stage, received, hit.topic, 'UNKNOWN_SERVER_ERROR');
@@ -216,6 +214,12 @@ export const faults: Record<FaultKind, CreateFault> = {
 
 function isQuiet({ trace }: Stage, ms: number): boolean {
   return trace.now - trace.activeAt >= ms;
+}
+
+/** Restarts the services, and ends a fault when they have stopped, or after `maxMs`: a service may finish its work before it stops. */
+async function restartAndEnd(stage: Stage, maxMs: number, end: () => void): Promise<void> {
+  const timer = stage.cluster.clock.after(maxMs, end);
+  await stage.restart('stop', end).finally(() => timer.cancel());
 }
 
 /** Plays a script between the record of the test with this number and the next one. */
