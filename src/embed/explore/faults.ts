@@ -97,6 +97,8 @@ export const faults: Record<FaultKind, CreateFault> = {
           state = 'failing';
           stage.happen(`the next write to ${topic} fails, and so do its retries`);
           void stage.play(async () => {
+            // A service that does not even commit when it stops saves its position by a timer. An earlier restart would hide a loss.
+            if (stage.baseline.trace.committedAt === 0) await stage.until(() => stage.trace.committedAt > 0, autoCommitMs);
             await stage.until(() => isQuiet(stage, 2 * stage.quietMs), retryMs);
             await restartAndEnd(stage, outageAfterStopMs, () => (state = 'over'));
           });
