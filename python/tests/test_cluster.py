@@ -2,6 +2,8 @@ import asyncio
 import multiprocessing
 import os
 import socket
+import subprocess
+import sys
 import threading
 from contextlib import closing
 from pathlib import Path
@@ -222,3 +224,23 @@ if hasattr(os, "fork"):
         assert child.exitcode == 0
         kafka.create_topics(["bills"])
         assert len(kafka.records("orders")) == 1
+
+
+_EXITS_AFTER_ERRORS = """
+import sys
+from confluent_kafka import Consumer
+settings = {"group.id": "billing", "enable.auto.commit": False, "auto.offset.reset": "earliest"}
+consumer = Consumer({"bootstrap.servers": sys.argv[1], **settings})
+consumer.subscribe(["orders"])
+while True:
+    if consumer.poll(0.1):
+        consumer.commit(asynchronous=False)
+"""
+
+
+@pytest.mark.kafka_explore(fault="session-expiry:orders-0@0")
+def test_a_process_that_exits_after_a_fault_is_restarted(kafka: KafkaCluster) -> None:
+    kafka.start(lambda: subprocess.Popen([sys.executable, "-c", _EXITS_AFTER_ERRORS, kafka.bootstrap_servers]))
+    kafka.produce("orders", "first", partition=0)
+
+    kafka.wait_for_lag("billing", 0)

@@ -91,7 +91,7 @@ class KafkaCluster:
         """Starts the cluster, or with an argument a service: `kafka.start(lambda: billing(kafka.bootstrap_servers))`.
 
         The cluster has started when clients can use all brokers, topics and groups.
-        `service` returns a context manager, an asynchronous one, or a function that stops the service.
+        `service` returns a context manager, an asynchronous one, a `Popen`, or a function that stops the service.
         The service stops with the test. With the marker `kafka_explore`, some faults restart it from another thread.
         """
         if service is not None:
@@ -311,6 +311,8 @@ class KafkaCluster:
 
     def _start_service(self, service: Service) -> Self:
         is_first = not self._services
+        if self._is_explored:
+            self._services.on_exit = lambda reason: self._running().call("noteCrash", text=reason)
         self._services.add(service)
         if self._is_explored and is_first:
             self._running().call("addService")

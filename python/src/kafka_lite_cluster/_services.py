@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import subprocess
 import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
@@ -13,7 +14,9 @@ from ._errors import ClusterError
 from ._program import ClusterProcess
 
 Service = Callable[[], Union[AbstractContextManager[Any], AbstractAsyncContextManager[Any], Callable[[], object]]]
-"""Starts a service. It returns a context manager, an asynchronous one, or a function that stops the service."""
+"""Starts a service. It returns a context manager, an asynchronous one, a `Popen`, or a function that stops it."""
+
+_STOP_SECONDS = 15
 
 
 class Services:
@@ -21,6 +24,8 @@ class Services:
         self._services: list[Service] = []
         self._running = ExitStack()
         self._lock = threading.RLock()
+        self.on_exit: Callable[[str], object] = lambda reason: None
+        """Called when a process ends by itself."""
 
     def __bool__(self) -> bool:
         return bool(self._services)
@@ -54,20 +59,45 @@ class Services:
 
     def _start(self, service: Service) -> None:
         started = service()
-        if isinstance(started, AbstractContextManager):
+        if isinstance(started, subprocess.Popen):
+            self._running.enter_context(_supervised(started, self.on_exit))
+        elif isinstance(started, AbstractContextManager):
             self._running.enter_context(started)
         elif isinstance(started, AbstractAsyncContextManager):
             self._running.enter_context(_in_own_loop(started))
         elif callable(started):
             self._running.callback(started)
         else:
-            raise TypeError(f"A service must return a context manager or a function that stops it, not {started!r}.")
+            raise TypeError(f"A service must return a context manager, a Popen or a stop function, not {started!r}.")
 
 
 def describe_error(error: BaseException) -> dict[str, str]:
     name = type(error).__name__
     is_clear = isinstance(error, (AssertionError, TimeoutError)) and str(error)
     return {"name": name, "message": str(error) if is_clear else f"{name}: {error}"}
+
+
+@contextmanager
+def _supervised(process: subprocess.Popen[Any], on_exit: Callable[[str], object]) -> Iterator[None]:
+    """Reports if a process ends by itself. Stops it with SIGTERM, and later with SIGKILL."""
+    stopping = threading.Event()
+
+    def watch() -> None:
+        code = process.wait()
+        if not stopping.is_set():
+            with suppress(ClusterError):
+                on_exit(f"its process exits with code {code}")
+
+    watcher = threading.Thread(target=watch, daemon=True)
+    with process:
+        watcher.start()
+        try:
+            yield
+        finally:
+            stopping.set()
+            process.terminate()
+            watcher.join(_STOP_SECONDS)
+            process.kill()
 
 
 @contextmanager

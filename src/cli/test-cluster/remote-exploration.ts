@@ -49,6 +49,11 @@ export class RemoteExploration {
     this.#run?.trace.tell(text);
   }
 
+  /** Called when a process of a service has ended by itself. */
+  noteCrash(reason: string): void {
+    this.#run?.noteCrash(reason);
+  }
+
   /**
    * @param error that of the test
    * @returns no result if another run follows

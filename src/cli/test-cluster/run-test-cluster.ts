@@ -81,6 +81,7 @@ const commands = new Map<string, Command>([
   ],
   ['addService', (_, __, { exploration }) => exploration!.addService()],
   ['tell', (_, { text }, { exploration }) => exploration?.tell(text)],
+  ['noteCrash', (_, { text }, { exploration }) => exploration?.noteCrash(text)],
   ...waits,
 ]);
 
