@@ -324,7 +324,9 @@ export class Run implements Stage, RunControl, ExploreRun {
   }
 
   async untilBack(since = this.#expiredAt): Promise<void> {
-    const isBack = async () => this.trace.fetchedAt > since && (await this.#findConsumingGroups()).length >= this.#groups;
+    // A consumer that is no group member may fetch only when there is something new.
+    const isReading = async () => this.trace.fetchedAt > since || (this.baseline.groups === 0 && (await this.#hasCommittedAll()));
+    const isBack = async () => (await isReading()) && (await this.#findConsumingGroups()).length >= this.#groups;
     const waitMs = this.#patienceMs + heartbeatMs;
     if (this.trace.fetchedAt === 0 || (await this.until(isBack, waitMs))) return;
     this.#fail('stopped', new Error(`The service has not consumed again within ${Math.round(waitMs / 1000)} s.`));
