@@ -8,7 +8,7 @@ import type { Commit, Delivery, Trace, Write } from './trace.ts';
 export interface Baseline {
   /** The partition of each record that the test has produced, by topic. */
   readonly inputs: ReadonlyMap<string, readonly string[]>;
-  readonly trace: Pick<Trace, 'deliveries' | 'writes' | 'written' | 'positions' | 'reactionMs'>;
+  readonly trace: Pick<Trace, 'committedAt' | 'deliveries' | 'writes' | 'written' | 'positions' | 'reactionMs'>;
   /** The keys and values in each topic at the end. */
   readonly contents: ReadonlyMap<string, readonly string[]>;
   readonly compactedTopics: readonly string[];
