@@ -125,7 +125,7 @@ test('an uncaught error after a fault is a crash, after which the service is sta
     })(run);
   };
 
-  expect((await cluster.explore(crashing, { fault: 'duplicate:orders#1' })).survived).toHaveLength(1);
+  expect((await cluster.explore(crashing, { fault: 'duplicate:orders#1' })).summary).toMatch(/survives 1 fault.*has crashed/s);
   expect(starts).toBe(2);
 });
 

@@ -96,11 +96,12 @@ export function describeFailure({ story, failure }: RunResult): string {
   ].join('\n');
 }
 
-export function summarize({ survived, notTried }: Omit<Exploration, 'summary'>): string {
+export function summarize({ survived, notTried }: Omit<Exploration, 'summary'>, crashes: readonly string[]): string {
   const byReason = Map.groupBy(notTried, ({ reason }) => reason);
   return [
     survived.length === 0 ? 'No fault was tried.' : `The test survives ${survived.length === 1 ? '1 fault' : `${survived.length} faults`}:`,
     ...Array.from(Map.groupBy(survived, (name) => name.split(':')[0]).values(), (names) => `  ${names.join(', ')}`),
+    ...(crashes.length === 0 ? [] : [`The service has crashed, and was started again: ${crashes.join(', ')}.`]),
     ...Array.from(byReason, ([reason, faults]) => `Not tried: ${faults.map(({ fault }) => fault).join(', ')} (${reason}).`),
   ].join('\n');
 }

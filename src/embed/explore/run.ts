@@ -60,6 +60,7 @@ export interface RunResult {
   readonly hasWaited: boolean;
   readonly hasRestarted: boolean;
   readonly hasRedelivered: boolean;
+  readonly hasCrashed: boolean;
   readonly story: readonly StoryLine[];
   readonly seen: Baseline;
 }
@@ -209,7 +210,16 @@ export class Run implements Stage, RunControl, ExploreRun {
     this.#state = 'ended';
     const seen = { inputs: this.#inputs, trace, services, groups, commitsPromptly, durationMs, ...(await this.#readTopics()) } as const;
     const { hasRedelivered } = trace;
-    return { failure: this.#failure, hasHappened, hasWaited, hasRestarted: this.#hasRestarted, hasRedelivered, story, seen };
+    return {
+      failure: this.#failure,
+      hasHappened,
+      hasWaited,
+      hasRestarted: this.#hasRestarted,
+      hasRedelivered,
+      hasCrashed: this.#crashes > 0,
+      story,
+      seen,
+    };
   }
 
   /** Ends the run early. The waits of the test reject. */

@@ -14,6 +14,7 @@ const seen: Baseline = {
     written: new Map([['invoices', 1]]),
     positions: new Map([['orders-0', 1]]),
     reactionMs: 1,
+    committedAt: 1,
   },
   contents: new Map(),
   compactedTopics: [],
@@ -30,7 +31,7 @@ function search(
   options: ExploreOptions = {},
 ) {
   const trials = new Search(options, undefined).trials();
-  const passed = { hasHappened: true, hasWaited: true, hasRestarted: false, hasRedelivered: true, story: [], seen };
+  const passed = { hasHappened: true, hasWaited: true, hasRestarted: false, hasRedelivered: true, hasCrashed: false, story: [], seen };
   try {
     let next = trials.next();
     for (let run = 1; !next.done; run++) {

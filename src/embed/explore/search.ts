@@ -15,6 +15,8 @@ export class Search {
   readonly #isExactlyOnce: boolean;
   readonly #bugs: Bug[] = [];
   readonly #survived: string[] = [];
+  /** The faults after which a service has crashed, and was started again. */
+  readonly #crashes: string[] = [];
   readonly #notTried: Exploration['notTried'][number][] = [];
   /** A failure that is not confirmed yet. */
   #suspect: Bug | undefined;
@@ -49,7 +51,7 @@ export class Search {
     }
     if (this.#bugs.length > 0) throw this.#errorOf(this.#bugs);
     const result = { survived: this.#survived, notTried: this.#notTried };
-    return { ...result, summary: summarize(result) };
+    return { ...result, summary: summarize(result, this.#crashes) };
   }
 
   /** The error for a search that has to end early. It has the bugs that are known or suspected. */
@@ -94,6 +96,7 @@ export class Search {
     const { fault, baseline } = trial;
     const notHappened = { reason: 'it did not happen in this run' };
     const quick = yield { ...trial, isQuick: true };
+    if (quick.hasCrashed) this.#crashes.push(nameOfFault(fault));
     if (quick.failure === undefined) return quick.hasHappened ? 'survived' : notHappened;
     if (quick.failure.type === 'fault') return { reason: messageOf(quick.failure.error) };
     const bugOf = (result: RunResult): Bug => ({ type: classify(fault, result, baseline, this.#bugs), faults: [fault], result });
