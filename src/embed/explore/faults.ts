@@ -190,7 +190,10 @@ export const faults: Record<FaultKind, CreateFault> = {
     const withhold = async () => {
       const known = stage.trace.deliveries.length;
       state = 'withholding';
-      await stage.until(() => (stage.isTestWaiting || hasBeenOvertaken(known)) && isQuiet(stage, stage.quietMs), maxLateMs);
+      await stage.until(
+        () => (overtaking.size === 0 ? stage.isTestWaiting : hasBeenOvertaken(known)) && isQuiet(stage, stage.quietMs),
+        maxLateMs,
+      );
       if (hasBeenOvertaken(known)) stage.happen(`the records of ${partition} arrive only now, although they were written first`);
       state = 'over';
     };

@@ -144,6 +144,7 @@ export class Run implements Stage, RunControl, ExploreRun {
     const { name: topic } = input.topic;
     const partitions = getOrInsert(this.#inputs, topic, () => []);
     const before = partitions.length;
+    this.#changedAt = this.trace.now;
     for (const { partition } of input.records) partitions.push(nameOf({ topic, partition }));
     const writing = this.#hooks.produce?.(input, before) ?? this.write(input);
     if (this.#trial.fault !== undefined) writing.catch((error) => this.#fail('fault', error));
