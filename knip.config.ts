@@ -19,6 +19,7 @@ export default {
     'benchmarks/{bare-event-server,build-bundle,embedded-process,load/bare-server,services/cluster-process}.ts',
     'simulator/mutants/set-up-file.ts',
     'test/campaigns/chaos/dial-through-links.ts',
+    'test/campaigns/explore/node/program.ts',
     'test/campaigns/fuzz/event-loop-monitor.ts',
     'test/campaigns/handovers/faulty-disk.ts',
     'test/campaigns/services/node/suite.ts',

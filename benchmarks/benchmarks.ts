@@ -20,5 +20,6 @@ export const benchmarks: NamedPrograms = {
     summary: 'the time of one test of a service with each client, also on Apache Kafka',
     command: ['benchmarks/services/main.ts'],
   },
+  explore: { summary: 'the time to explore one test with each client', command: ['benchmarks/explore.ts'] },
   planner: { summary: 'CPU time to plan a balance of 10,000 partitions', command: ['benchmarks/planner.ts'] },
 };

@@ -45,6 +45,10 @@ export const campaigns: NamedPrograms = {
     summary: 'test a service with six clients, 100 times in a row, beside a busy core',
     command: ['test/campaigns/services/main.ts'],
   },
+  explore: {
+    summary: 'explore faulty and correct services with five clients, and check each verdict',
+    command: ['test/campaigns/explore/main.ts'],
+  },
   retention: {
     summary: 'read the oldest records while retention deletes them and a disk is replaced',
     command: ['test/campaigns/retention/main.ts'],

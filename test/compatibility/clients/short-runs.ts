@@ -66,6 +66,12 @@ export const shortenedBenchmarks: readonly ShortRun[] = [
     expectedOutput: /^\| aiokafka \| [\d,]+ \/ [\d,]+ /m,
   },
   {
+    script: 'benchmark explore',
+    shorter: [],
+    more: 'kafkajs --rounds 1',
+    expectedOutput: /^(met|missed): kafkajs: [\d.]+ s for \d+ faults/m,
+  },
+  {
     script: 'benchmark guesses',
     shorter: [],
     more: '--connections 5 --seconds 1 --attack one-user',

@@ -56,7 +56,8 @@ export async function startPythonService(client: string, { bootstrap, group, inp
   };
 }
 
-function findPython(): string {
+/** @throws if the Python clients are not installed */
+export function findPython(): string {
   assert(thirdParty.python, 'The Python clients are not installed. Run npm run test:install.');
   return thirdParty.python;
 }

@@ -1,0 +1,73 @@
+import assert from 'node:assert';
+import { parseArgs } from 'node:util';
+import { Worker } from 'node:worker_threads';
+import { Semaphore } from '#platform';
+import { type Attempt, checkVerdict, examples } from './examples.ts';
+import { exploreInProcess } from './run.ts';
+
+const usage = `usage: npm run campaign explore -- [NAME...] [--only faulty|correct] [--repeats 1] [--jobs 3] [--busy] [--stories]
+Explores faulty services, their corrected twins, and correct services that are easy to blame. Needs npm run test:install.
+Fails if a bug is missed or badly explained, if its fault alone does not show it, or if a correct service is blamed.
+  NAME       a client, a service, or both as CLIENT:SERVICE
+  --repeats  explorations of each service
+  --jobs     explorations at a time
+  --busy     keep a core busy
+  --stories  print each report`;
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    only: { type: 'string' },
+    repeats: { type: 'string', default: '1' },
+    jobs: { type: 'string', default: '3' },
+    busy: { type: 'boolean' },
+    stories: { type: 'boolean' },
+    help: { type: 'boolean' },
+  },
+});
+if (values.help) {
+  console.log(usage);
+  process.exit(0);
+}
+
+let problems = 0;
+
+async function exploreAndReport(attempt: Attempt): Promise<void> {
+  const { client, service, scenario = 'invoices', brokers = 1 } = attempt.example;
+  const form = attempt.hasBug ? `faulty${attempt.fault === undefined ? '' : `, only ${attempt.fault}`}` : 'correct';
+  const name = `${client}:${service} (${scenario}, ${brokers === 1 ? '' : `${brokers} brokers, `}${form})`;
+  try {
+    const verdict = await exploreInProcess(attempt);
+    checkVerdict(attempt, verdict);
+    const result = verdict.hasPassed ? /survives \d+ faults?/.exec(verdict.text)![0] : 'found';
+    console.log(`${name}: ${result} in ${(verdict.durationMs / 1000).toFixed(1)} s${values.stories ? `\n${verdict.text}\n` : ''}`);
+  } catch (error) {
+    console.log(`PROBLEM: ${name}: ${(error as Error).message}\n`);
+    problems++;
+  }
+}
+
+const attempts = examples
+  .filter(
+    ({ client, service }) =>
+      positionals.length === 0 || positionals.some((name) => [client, service, `${client}:${service}`].includes(name)),
+  )
+  .flatMap((example): Attempt[] => [
+    { example, hasBug: false },
+    ...(example.bug === undefined
+      ? []
+      : [
+          { example, hasBug: true },
+          { example, hasBug: true, fault: example.bug[0] },
+        ]),
+  ])
+  .filter(({ hasBug }) => values.only === undefined || values.only === (hasBug ? 'faulty' : 'correct'));
+assert(attempts.length > 0, `No service fits these arguments.\n${usage}`);
+const repeated = Array.from({ length: Number(values.repeats) }, () => attempts).flat();
+// A thread cannot outlive this process, even after kill -9.
+if (values.busy) new Worker('for (;;);', { eval: true }).unref();
+// Overlap the explorations, because they mostly wait for the timers of clients.
+const running = new Semaphore(Number(values.jobs));
+await Promise.all(repeated.map((attempt) => running.run(() => exploreAndReport(attempt))));
+console.log(`${repeated.length} explorations, problems: ${problems}`);
+process.exitCode = problems === 0 ? 0 : 1;

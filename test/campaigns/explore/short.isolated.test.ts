@@ -1,0 +1,19 @@
+/** The short form of the campaign. The file has its own process, because `explore` takes over its uncaught errors. */
+import { test, vi } from 'vitest';
+import { type Attempt, checkVerdict, examples, findExample } from './examples.ts';
+import { exploreInNode } from './node/explore.ts';
+
+vi.stubEnv('KAFKAJS_LOG_LEVEL', 'nothing');
+vi.stubEnv('KAFKAJS_NO_PARTITIONER_WARNING', '1');
+// The explorations mostly wait for timers.
+vi.setConfig({ maxConcurrency: 8, testTimeout: 120_000 });
+
+const pairs = examples.filter(({ client, bug }) => bug !== undefined && ['kafkajs', '@platformatic/kafka'].includes(client));
+
+const check = async (attempt: Attempt) => checkVerdict(attempt, await exploreInNode(attempt));
+
+test.concurrent('a correct relay survives all faults', () => check({ example: findExample('kafkajs', 'relay'), hasBug: false }));
+
+test.concurrent.each(pairs)('$bug.0 shows the bug of $service', (example) => check({ example, hasBug: true, fault: example.bug![0] }));
+
+test.concurrent.each(pairs)('the twin of $service survives $bug.0', (example) => check({ example, hasBug: false, fault: example.bug![0] }));
