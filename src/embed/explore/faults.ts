@@ -87,7 +87,9 @@ export const faults: Record<FaultKind, CreateFault> = {
     let state: 'armed' | 'failing' | 'over' = 'armed';
     const failed = new Set<string>();
     // Other records get through, so that a later commit can skip the failed one. A dead letter for it would be no bug, so it fails too.
-    const isAffected = (write: Write) => !stage.baseline.trace.written.has(write.topic) || write.contents.some((each) => failed.has(each));
+    const isUsual = (write: Write, content: string) =>
+      write.topic === topic || stage.baseline.trace.writes.some((usual) => usual.topic === write.topic && usual.contents.includes(content));
+    const isAffected = (write: Write) => write.contents.some((each) => failed.has(each) || !isUsual(write, each));
     return {
       write(writes, received) {
         const hit = state === 'armed' ? findWrite(writes, topic, number) : state === 'failing' ? writes.find(isAffected) : undefined;
