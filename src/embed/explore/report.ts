@@ -64,7 +64,7 @@ export function classify({ kind }: PlannedFault, result: RunResult, baseline: Ba
   if (kind === 'restart') return result.hasRedelivered && !lacksOutput ? 'repeat' : 'state';
   if (lacksOutput && kind !== 'lost-response') return 'loss';
   if (result.hasRedelivered) return 'repeat';
-  return kind === 'retriable-error' || kind === 'lost-response' ? 'order' : 'loss';
+  return kind === 'failed-write' || kind === 'retriable-error' || kind === 'lost-response' ? 'order' : 'loss';
 }
 
 export function describeBugs(bugs: readonly Bug[], isExactlyOnce: boolean): string {
