@@ -88,22 +88,33 @@ export class Explorer {
   }
 }
 
+/** The runs with a fault in this process. An uncaught error does not say whose it is, so it counts for each. */
+const catchingRuns = new Set<Run>();
+let restoreListeners: (() => void)[] = [];
+
 /**
  * Treats uncaught errors as crashes of the service, which they would be in production. The test runner would blame the test for them.
- * @returns a function that gives them back to the runner
+ * @returns a function that gives them back to the runner, unless a concurrent test still needs them
  */
 function catchCrashes(run: Run | undefined): () => void {
-  const onError = (error: unknown) => run?.noteCrash(String((error as Error | undefined)?.message ?? error).split('\n')[0]!);
-  const emitter: NodeJS.EventEmitter = process;
-  const restores = (run === undefined ? [] : ['uncaughtException', 'unhandledRejection']).map((event) => {
-    const listeners = emitter.rawListeners(event) as (() => void)[];
-    emitter.removeAllListeners(event).on(event, onError);
-    return () => {
-      emitter.off(event, onError);
-      for (const listener of listeners) emitter.on(event, listener);
-    };
-  });
+  if (run === undefined) return () => {};
+  if (catchingRuns.size === 0) restoreListeners = ['uncaughtException', 'unhandledRejection'].map(takeOver);
+  catchingRuns.add(run);
   return () => {
-    for (const restore of restores) restore();
+    catchingRuns.delete(run);
+    if (catchingRuns.size === 0) for (const restore of restoreListeners) restore();
+  };
+}
+
+function takeOver(event: string): () => void {
+  const onError = (error: unknown) => {
+    for (const run of catchingRuns) run.noteCrash(String((error as Error | undefined)?.message ?? error).split('\n')[0]!);
+  };
+  const emitter: NodeJS.EventEmitter = process;
+  const listeners = emitter.rawListeners(event) as (() => void)[];
+  emitter.removeAllListeners(event).on(event, onError);
+  return () => {
+    emitter.off(event, onError);
+    for (const listener of listeners) emitter.on(event, listener);
   };
 }
