@@ -61,6 +61,8 @@ export function classify({ kind }: PlannedFault, result: RunResult, baseline: Ba
   if (kind === 'duplicate') return isKnown('repeat') ? 'repeat' : 'duplicate';
   if (result.hasRestarted && isKnown('state')) return 'state';
   const lacksOutput = [...baseline.trace.written].some(([topic, count]) => (result.seen.trace.written.get(topic) ?? 0) < count);
+  // Some clients go on fetching in the background after the loop of the service has ended.
+  if (lacksOutput && result.hasLag && baseline.commitsPromptly) return 'stopped';
   if (kind === 'restart') return result.hasRedelivered && !lacksOutput ? 'repeat' : 'state';
   if (lacksOutput && kind !== 'lost-response') return 'loss';
   if (result.hasRedelivered) return 'repeat';

@@ -61,6 +61,8 @@ export interface RunResult {
   readonly hasRestarted: boolean;
   readonly hasRedelivered: boolean;
   readonly hasCrashed: boolean;
+  /** Whether input was left uncommitted when the test ended. */
+  readonly hasLag?: boolean;
   readonly story: readonly StoryLine[];
   readonly seen: Baseline;
 }
@@ -202,7 +204,8 @@ export class Run implements Stage, RunControl, ExploreRun {
     }
     const { trace } = this;
     const groups = (await this.#findConsumingGroups()).length;
-    const commitsPromptly = trace.committedAt - trace.deliveredAt < evidenceMs + trace.reactionMs && (await this.#hasCommittedAll());
+    const hasLag = !(await this.#hasCommittedAll());
+    const commitsPromptly = trace.committedAt - trace.deliveredAt < evidenceMs + trace.reactionMs && !hasLag;
     const services = this.#services.isEmpty ? 'none' : this.#services.canBeKilled ? 'killable' : 'stoppable';
     const [story, hasHappened] = [[...trace.story], this.#hasHappened];
     this.#state = 'ending';
@@ -218,6 +221,7 @@ export class Run implements Stage, RunControl, ExploreRun {
       hasRestarted: this.#hasRestarted,
       hasRedelivered,
       hasCrashed: this.#crashes > 0,
+      hasLag,
       story,
       seen,
     };
