@@ -123,7 +123,8 @@ export const faults: Record<FaultKind, CreateFault> = {
       stage.happen(`the next write to ${topic} succeeds, but its response is lost`);
       void stage.play(() => untilRetried(stage));
       await received.serve();
-      return 'close' as const;
+      // A client with one broker takes a closed connection for an outage of all. librdkafka 2.16 then hangs in its next transaction.
+      return (received.request as ProduceRequest).acks === -1 ? reject(stage, received, topic, 'REQUEST_TIMED_OUT') : 'close';
     }),
 
   crash(stage, topic, number) {
