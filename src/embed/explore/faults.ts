@@ -21,6 +21,8 @@ const retryMs = 1_500;
 const outageAfterStopMs = 500;
 /** Longer than the default interval of automatic commits, 5 s. */
 const autoCommitMs = 5_500;
+/** A producer may need a new epoch after an abort. librdkafka backs off for 0.5 s before it asks again. */
+const abortMs = 700;
 const maxLateMs = 3_000;
 const refetchMs = 10;
 
@@ -101,7 +103,8 @@ export const faults: Record<FaultKind, CreateFault> = {
           void stage.play(async () => {
             // A service that does not even commit when it stops saves its position by a timer. An earlier restart would hide a loss.
             if (stage.baseline.trace.committedAt === 0) await stage.until(() => stage.trace.committedAt > 0, autoCommitMs);
-            await stage.until(() => isQuiet(stage, 2 * stage.quietMs), retryMs);
+            const recoveryMs = (received.request as ProduceRequest).transactionalId ? abortMs : 0;
+            await stage.until(() => isQuiet(stage, 2 * stage.quietMs + recoveryMs), retryMs + recoveryMs);
             await restartAndEnd(stage, outageAfterStopMs, () => (state = 'over'));
           });
         }
