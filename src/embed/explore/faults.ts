@@ -126,7 +126,7 @@ export const faults: Record<FaultKind, CreateFault> = {
       stage.happen(`the next write to ${topic} succeeds, but its response is lost`);
       void stage.play(() => untilRetried(stage));
       await received.serve();
-      // A client with one broker takes a closed connection for an outage of all. librdkafka 2.16 then hangs in its next transaction.
+      // A client with one broker takes a closed connection for an outage of all. A transaction can then hang (librdkafka #5511).
       return (received.request as ProduceRequest).acks === -1 ? reject(stage, received, topic, 'REQUEST_TIMED_OUT') : 'close';
     }),
 

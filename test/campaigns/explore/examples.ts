@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import type { ExploreOptions } from '#embed';
-import type { scenarios } from './node/scenarios.ts';
 
 /** A phrase from the explanation of each type of bug. */
 const explanations = {
@@ -21,8 +20,8 @@ export interface Example {
   readonly client: string;
   /** Its name in the file of the client. */
   readonly service: string;
-  /** Default: 'invoices'. */
-  readonly scenario?: keyof typeof scenarios;
+  /** Its test, in node/scenarios.ts or python/test_services.py. Default: 'invoices'. */
+  readonly scenario?: string;
   readonly brokers?: number;
   readonly guarantee?: ExploreOptions['guarantee'];
   /** A fault that shows the bug, and the explanation that fits. A service without a bug has no faulty form. */
@@ -83,7 +82,7 @@ const byClient: Record<string, Omit<Example, 'client'>[]> = {
   'confluent-kafka': [
     { service: 'relay' },
     { service: 'unchecked-delivery', bug: ['failed-write:invoices#1', 'loss'] },
-    { service: 'no-rewind', guarantee, bug: ['failed-write:invoices#1', 'loss'] },
+    { service: 'no-rewind', scenario: 'three-orders', guarantee, bug: ['failed-write:invoices#1', 'loss'] },
     { service: 'fatal-commit-848', brokers: 3, bug: ['session-expiry:orders-0@0', 'stopped'] },
     { service: 'transactions-848', scenario: 'customers', brokers: 3, guarantee },
   ],

@@ -14,7 +14,7 @@ const clients: Readonly<Record<string, () => Promise<{ services: Services }>>> =
 export async function exploreInNode({ example, hasBug, fault }: Attempt): Promise<Verdict> {
   const { client, service, scenario = 'invoices', brokers = 1, guarantee = 'at-least-once' } = example;
   const start = (await clients[client]!()).services[service]!;
-  const { topics, test } = scenarios[scenario];
+  const { topics, test } = scenarios[scenario]!;
   await using cluster = await startCluster({ brokers, topics });
   const startedAt = performance.now();
   try {

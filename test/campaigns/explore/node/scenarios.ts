@@ -65,7 +65,7 @@ const customers = (members: number): Scenario => ({
   },
 });
 
-export const scenarios = {
+export const scenarios: Readonly<Record<string, Scenario>> = {
   invoices,
   compacted: { ...invoices, topics: { ...topics, orders: { config: { 'cleanup.policy': 'compact' } } } },
   totals: billing(invoiceOf(first, { total: 250 }), invoiceOf(second, { total: 750 })),
@@ -107,4 +107,4 @@ export const scenarios = {
       await expectInvoices(cluster, [invoiceOf(first)]);
     },
   },
-} satisfies Record<string, Scenario>;
+};

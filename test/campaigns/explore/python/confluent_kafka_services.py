@@ -26,7 +26,7 @@ def serve(servers, handle, consuming, producing=None):
                 if message is not None and not message.error():
                     handle(message, consumer, producer)
 
-    thread = threading.Thread(target=run)
+    thread = threading.Thread(target=run, daemon=True)
     thread.start()
     try:
         yield

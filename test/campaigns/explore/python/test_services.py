@@ -32,6 +32,11 @@ def customers(kafka, store):
     invoices(kafka, store, ("ada", "bob", "eve", "ada"))
 
 
+def three_orders(kafka, store):
+    """In librdkafka, the transaction after a failed one fails too. So only a third order can skip the first."""
+    invoices(kafka, store, ("ada", "ada", "ada"))
+
+
 def waits_for_lag(kafka, store):
     place_orders(kafka)
     kafka.wait_for_lag("billing")
