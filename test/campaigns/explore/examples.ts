@@ -26,6 +26,8 @@ export interface Example {
   readonly guarantee?: ExploreOptions['guarantee'];
   /** A fault that shows the bug, and the explanation that fits. A service without a bug has no faulty form. */
   readonly bug?: readonly [fault: string, explanation: keyof typeof explanations];
+  /** The one fault for the twin in the short form. Default: the fault of the bug. */
+  readonly twinFault?: string;
 }
 
 /** One exploration of an example, in its faulty or its correct form. */
@@ -55,7 +57,13 @@ const byClient: Record<string, Omit<Example, 'client'>[]> = {
     { service: 'ignored-error', bug: ['failed-write:invoices#1', 'loss'] },
     { service: 'late-retry', bug: ['retriable-error:invoices#1', 'order'] },
     { service: 'not-idempotent', guarantee, bug: ['lost-response:invoices#1', 'order'] },
-    { service: 'offsets-outside-transaction', guarantee, bug: ['redelivery:orders-0@0', 'transaction'] },
+    // No commit of this twin can fail, because kafkajs does not name its member in a transaction (KIP-447).
+    {
+      service: 'offsets-outside-transaction',
+      guarantee,
+      bug: ['redelivery:orders-0@0', 'transaction'],
+      twinFault: 'failed-write:invoices#1',
+    },
     { service: 'relay', scenario: 'customers', brokers: 3 },
     { service: 'dead-letters', scenario: 'dead-letters' },
     { service: 'own-retries' },

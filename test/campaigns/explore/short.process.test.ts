@@ -12,7 +12,8 @@ vi.setConfig({ maxConcurrency: 8, testTimeout: 120_000 });
 const listeners = process.rawListeners('uncaughtException');
 afterAll(() => expect(process.rawListeners('uncaughtException')).toEqual(listeners));
 
-const pairs = examples.filter(({ client, bug }) => bug !== undefined && ['kafkajs', '@platformatic/kafka'].includes(client));
+// The last ones come first, because they need the longest timeout.
+const pairs = examples.toReversed().filter(({ client, bug }) => bug !== undefined && ['kafkajs', '@platformatic/kafka'].includes(client));
 
 const check = async (attempt: Attempt) => checkVerdict(attempt, await exploreInNode(attempt));
 
@@ -20,10 +21,5 @@ test.concurrent('a correct relay survives all faults', () => check({ example: fi
 
 test.concurrent.each(pairs)('$bug.0 shows the bug of $service', (example) => check({ example, hasBug: true, fault: example.bug![0] }));
 
-// No commit of the transactional twin can fail, because kafkajs does not name its member in a transaction (KIP-447).
-test.concurrent('a transactional service survives an aborted transaction', () =>
-  check({ example: findExample('kafkajs', 'offsets-outside-transaction'), hasBug: false, fault: 'failed-write:invoices#1' }));
-
-test.concurrent.each(
-  pairs.filter(({ service }) => service !== 'offsets-outside-transaction'),
-)('the twin of $service survives $bug.0', (example) => check({ example, hasBug: false, fault: example.bug![0] }));
+test.concurrent.each(pairs)('the twin of $service survives its fault', (example) =>
+  check({ example, hasBug: false, fault: example.twinFault ?? example.bug![0] }));
