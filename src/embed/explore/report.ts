@@ -84,7 +84,9 @@ export function describeBugs(bugs: readonly Bug[], isExactlyOnce: boolean): stri
 /** The lines of the story around the fault, and the error. */
 export function describeFailure({ story, failure }: RunResult): string {
   const from = Math.max(0, story.findIndex(({ isFault }) => isFault) - linesBeforeFault);
-  const lines = story.slice(from).map(({ text, isFault }) => `  ${isFault ? '>' : ' '} ${text}`);
+  const lines = story
+    .slice(from)
+    .map(({ text, isFault, count }) => `  ${isFault ? '>' : ' '} ${text}${count > 1 ? ` (${count} times)` : ''}`);
   const error = messageOf(failure!.error)
     .split('\n')
     .filter((line) => line.trim() !== '');

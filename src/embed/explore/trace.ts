@@ -34,6 +34,8 @@ export interface Commit {
 export interface StoryLine {
   readonly text: string;
   readonly isFault: boolean;
+  /** How often it has happened in a row. */
+  count: number;
 }
 
 type Named = { readonly name?: string; readonly topic?: string; readonly topicId?: string };
@@ -57,8 +59,6 @@ export class Trace {
   deliveredAt = 0;
   committedAt = 0;
   fetchedAt = 0;
-  /** When a member last learned that its group no longer has it. */
-  fencedAt = 0;
   /** The longest time that the services have needed for their next write. */
   reactionMs = 0;
   readonly #cluster: DirectCluster;
@@ -82,7 +82,9 @@ export class Trace {
   }
 
   tell(text: string, { isFault = false } = {}): void {
-    if (this.story.length < maxStoryLines && this.story.at(-1)?.text !== text) this.story.push({ text, isFault });
+    const last = this.story.at(-1);
+    if (last?.text === text) last.count++;
+    else if (this.story.length < maxStoryLines) this.story.push({ text, isFault, count: 1 });
   }
 
   /** The group of a client, which users know better than its id. */
