@@ -273,7 +273,10 @@ export class Run implements Stage, RunControl, ExploreRun {
 
   #write(received: InterceptedRequest): Outcome {
     const writes = this.trace.noteWrites(received);
-    return Promise.resolve(this.#activeHooks.write?.(writes, received) ?? received.serve()).then((response) => {
+    const disturbed = this.#activeHooks.write?.(writes, received);
+    // A service may exit after each failed write. That is a crash loop only if it outlasts the fault.
+    if (disturbed !== undefined) this.#crashes = 0;
+    return Promise.resolve(disturbed ?? received.serve()).then((response) => {
       for (const write of writes) this.trace.noteWritten(received, write, errorIn(response));
       return response;
     });
