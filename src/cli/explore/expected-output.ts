@@ -7,25 +7,44 @@ const maxLength = 100;
 /** The parts of a key and a value by their place: the fields of JSON, or the words of other text. */
 type Fields = Map<string, string>;
 
+/** What a correct service promises about the records of one key. */
+export interface KeyRules {
+  /** Each record replaces the one before. Kafka Streams, for example, leaves out updates depending on the time of its commits. */
+  readonly isTable: boolean;
+  /** The keys whose input has an order, or 'all'. Kafka keeps no order across partitions. */
+  readonly ordered: ReadonlySet<string | null> | 'all';
+}
+
 /** The output of one topic without faults. Two runs show what may differ, such as times and random ids. */
 export class ExpectedOutput {
   readonly #topic: string;
   readonly #records: readonly ReadRecord[];
+  readonly #rules: KeyRules;
   readonly #varying = new Set<string>();
 
-  constructor(topic: string, records: readonly ReadRecord[]) {
+  constructor(topic: string, records: readonly ReadRecord[], rules: KeyRules) {
     this.#topic = topic;
-    this.#records = records;
+    this.#rules = rules;
+    this.#records = this.#resultsIn(records);
   }
 
   get count(): number {
     return this.#records.length;
   }
 
+  /** The places of the ignored fields, such as `value.id`. Words count from 0. */
+  get varying(): string[] {
+    return [...this.#varying];
+  }
+
+  isAsLongAs(records: readonly ReadRecord[]): boolean {
+    return this.#resultsIn(records).length >= this.count;
+  }
+
   /** Ignores the fields in which a record of a second run differs from the most similar expected one. */
   learnFrom(records: readonly ReadRecord[]): void {
     const expected = this.#records.map(fieldsOf);
-    for (const fields of records.map(fieldsOf)) {
+    for (const fields of this.#resultsIn(records).map(fieldsOf)) {
       const differences = expected.map((other) =>
         [...new Set([...fields.keys(), ...other.keys()])].filter((at) => fields.get(at) !== other.get(at)),
       );
@@ -34,11 +53,12 @@ export class ExpectedOutput {
   }
 
   isCompleteIn(records: readonly ReadRecord[]): boolean {
-    return this.#subtract(this.#records, records).length === 0;
+    return this.#subtract(this.#records, this.#resultsIn(records)).length === 0;
   }
 
   /** @returns one line for each way in which the records differ */
-  compare(records: readonly ReadRecord[]): string[] {
+  compare(written: readonly ReadRecord[]): string[] {
+    const records = this.#resultsIn(written);
     const describe = (problem: string, some: readonly ReadRecord[]) =>
       some.length === 0 ? [] : `${this.#topic} ${problem}: ${listFirst(some.map(formatRecord), maxListed)}`;
     const lines = [
@@ -52,13 +72,21 @@ export class ExpectedOutput {
         .map((record) => this.#textOf(record))
         .join();
     const hasStableKeys = ![...this.#varying].some((place) => place.startsWith('key'));
-    const moved = records.find(({ key }) => hasStableKeys && key !== null && orderOf(records, key) !== orderOf(this.#records, key));
+    const { ordered } = this.#rules;
+    const isOrdered = (key: string) => hasStableKeys && (ordered === 'all' || ordered.has(key));
+    const moved = records.find(({ key }) => key !== null && isOrdered(key) && orderOf(records, key) !== orderOf(this.#records, key));
     return [
       describe(
         'has another order',
         records.filter(({ key }) => key === moved?.key),
       ),
     ].flat();
+  }
+
+  #resultsIn(records: readonly ReadRecord[]): readonly ReadRecord[] {
+    if (!this.#rules.isTable) return records;
+    const latest = new Map(records.map((record) => [record.keyBytes?.toString('hex') ?? record, record]));
+    return [...latest.values()].filter(({ value }) => value !== null);
   }
 
   #subtract(records: readonly ReadRecord[], others: readonly ReadRecord[]): ReadRecord[] {

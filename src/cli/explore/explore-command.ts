@@ -1,4 +1,5 @@
 import { tmpdir } from 'node:os';
+import { nameOf } from '#client';
 import { clientEnvironment } from '#container';
 import {
   type Exploration,
@@ -10,14 +11,14 @@ import {
   startCluster,
   TimeoutError,
 } from '#embed';
-import { ignoreError, nodePlatform } from '#platform';
+import { type Clock, ignoreError, nodePlatform } from '#platform';
 import { parseInteger, parsePort } from '../addresses.ts';
 import { CliError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { printExplanation, printJson, printNotice } from '../print.ts';
 import { onStopSignals } from '../signals.ts';
 import { checkCommand } from '../up/child-command.ts';
-import { ExpectedOutput } from './expected-output.ts';
+import { ExpectedOutput, type KeyRules } from './expected-output.ts';
 import { ServiceProcess } from './service-process.ts';
 
 export interface ExploreFlags {
@@ -34,13 +35,22 @@ export interface ExploreFlags {
 const startTimeoutMs = 60_000;
 /** Kafka Streams commits every 30 s by default. */
 const commitTimeoutMs = 40_000;
+/** As for `docker stop`. */
+const stopGraceMs = 10_000;
+/** For a service that has ignored SIGTERM without faults. Otherwise, each of its stops would take the full time. */
+const shortGraceMs = 200;
+const minOutputTimeoutMs = 10_000;
 const shownLines = 10;
 
 /** `explore -- COMMAND`: the records of the init file are the input, and the output without faults is the oracle. */
 export async function runExplore(words: readonly string[], flags: ExploreFlags): Promise<ExitCode> {
-  checkCommand(words);
+  try {
+    checkCommand(words);
+  } catch (error) {
+    throw new CliError(`${(error as Error).message} After --, name a program on PATH, or the path of an executable file.`, exitCodes.usage);
+  }
   const { clock, disk, random } = nodePlatform();
-  const directory = `${tmpdir().replaceAll('\\', '/')}/kafka-lite-${random.uuid()}`;
+  const directory = `${tmpdir().replaceAll('\\', '/')}/kafka-lite-explore-${random.uuid()}`;
   const port = flags.port === undefined ? 0 : parsePort('--port', flags.port);
   const processes: ServiceProcess[] = [];
   const interruption = Promise.withResolvers<ExitCode>();
@@ -48,16 +58,21 @@ export async function runExplore(words: readonly string[], flags: ExploreFlags):
   let cluster: KafkaCluster | undefined;
   let isOver = false;
   const explore = async (started: KafkaCluster) => {
-    const test = new OutputTest(started, await takeInputs(started, flags.init));
+    const test = new OutputTest(started, await takeInputs(started, flags.init), clock);
     const addresses = clientEnvironment({ servers: started.bootstrap, oneServer: started.brokers[0]!, url: started.httpUrl });
-    printNotice('Running the service twice without faults.');
     return started.explore(
       async (run) => {
+        if (processes.length === 0) printNotice('Running the service twice without faults.');
         const environment = { ...addresses, KAFKA_STATE_DIR: `${directory}/${processes.length}` };
         disk.makeDirectory(environment.KAFKA_STATE_DIR);
         await run.start(() => {
           if (isOver) throw new Error('interrupted');
-          return processes[processes.push(new ServiceProcess(words, environment, clock, flags.verbose === true)) - 1]!;
+          const ignoresSigterm = processes[0]?.hasIgnoredSigterm;
+          if (ignoresSigterm && processes.length === 1)
+            printNotice(`The service has not ended ${stopGraceMs / 1000} s after SIGTERM, so each stop kills it.`);
+          const graceMs = ignoresSigterm ? shortGraceMs : stopGraceMs;
+          processes.push(new ServiceProcess(words, { clock, environment, graceMs, isVerbose: flags.verbose === true }));
+          return processes.at(-1)!;
         });
         await test.run();
       },
@@ -74,10 +89,13 @@ export async function runExplore(words: readonly string[], flags: ExploreFlags):
     const result = await Promise.race([explore(cluster), interruption.promise]);
     return typeof result === 'number' ? result : printResult(result, flags);
   } catch (error) {
-    if (error instanceof OptionError) throw new CliError(error.message, exitCodes.usage);
+    if (error instanceof OptionError) throw new CliError(nameFlag(error.message), exitCodes.usage);
     if (!(error instanceof ExploreError)) throw error;
     const output = error.faults.length > 0 || flags.verbose ? [] : (processes.at(-1)?.tail(shownLines) ?? []);
-    const message = [error.message, ...(output.length === 0 ? [] : ['The last output of the service:', ...output])].join('\n');
+    const message = [
+      nameService(error.message),
+      ...(output.length === 0 ? [] : ['The last output of the service:', ...output.map((line) => `  ${line}`)]),
+    ].join('\n');
     if (flags.json) printJson({ passed: false, faults: error.faults, message });
     else printExplanation(`${message}\n`);
     return exitCodes.failed;
@@ -90,11 +108,24 @@ export async function runExplore(words: readonly string[], flags: ExploreFlags):
   }
 }
 
+/** The cluster checks the flags, but names them as options. */
+function nameFlag(message: string): string {
+  const option = /^(?:explore\(\): options\.)?(brokers|port|fault|skip)(?:\[\d+\])?=/;
+  return message.replace(option, (_, name) => `--${name === 'brokers' ? 'count' : name}=`);
+}
+
+/** The explorer speaks of a test, but this user has none. */
+function nameService(message: string): string {
+  return message
+    .replaceAll(/^The test /gm, 'The service ')
+    .replace(/Create all its state.*/, 'Keep all its state in Kafka or in KAFKA_STATE_DIR, so that each run starts anew.');
+}
+
 /** A service that no fault has reached has not passed. */
 function printResult({ summary, ...lists }: Exploration, { json }: ExploreFlags): ExitCode {
   const passed = lists.survived.length > 0;
   if (json) printJson({ passed, ...lists });
-  else printExplanation(`${summary}\n`);
+  else printExplanation(`${nameService(summary)}\n`);
   return passed ? exitCodes.ok : exitCodes.failed;
 }
 
@@ -113,10 +144,15 @@ class OutputTest {
   readonly #cluster: KafkaCluster;
   readonly #inputs: ReadonlyMap<string, readonly ReadRecord[]>;
   readonly #expected = new Map<string, ExpectedOutput>();
+  readonly #clock: Clock;
   #runs = 0;
+  /** True for a service with the state stores of Kafka Streams. Their caches hold back output until the next commit. */
+  #hasStores = false;
+  #timeoutMs = commitTimeoutMs;
 
-  constructor(cluster: KafkaCluster, inputs: ReadonlyMap<string, readonly ReadRecord[]>) {
+  constructor(cluster: KafkaCluster, inputs: ReadonlyMap<string, readonly ReadRecord[]>, clock: Clock) {
     this.#cluster = cluster;
+    this.#clock = clock;
     this.#inputs = inputs;
   }
 
@@ -132,18 +168,22 @@ class OutputTest {
     }
     if (number === 1) return this.#learn(groups);
     const problems: string[] = [];
+    const startedAt = this.#clock.monotonic();
+    if (this.#hasStores) await this.#untilCommitted(groups);
     let hasTimedOut = false;
     for (const [topic, expected] of this.#expected) {
-      const until = (records: readonly ReadRecord[]) => (number === 2 ? records.length >= expected.count : expected.isCompleteIn(records));
-      const timeout = number === 2 ? commitTimeoutMs : undefined;
+      const until = (records: readonly ReadRecord[]) => (number === 2 ? expected.isAsLongAs(records) : expected.isCompleteIn(records));
       const found: ReadRecord[] | undefined = hasTimedOut
         ? undefined
-        : await cluster.records(topic, { until, timeout }).catch(ignoreTimeout);
+        : await cluster.records(topic, { until, timeout: this.#timeoutMs }).catch(ignoreTimeout);
       hasTimedOut ||= found === undefined;
       const records = found ?? (await cluster.records(topic).catch(ignoreError)) ?? [];
       if (number === 2) expected.learnFrom(records);
+      if (number === 2 && expected.varying.length > 0)
+        printNotice(`Ignoring what differs between these runs in ${topic}: ${expected.varying.join(', ')}.`);
       problems.push(...expected.compare(records));
     }
+    if (number === 2) this.#timeoutMs = Math.max(minOutputTimeoutMs, Math.ceil(2 * (this.#clock.monotonic() - startedAt)));
     if (problems.length > 0) throw new (hasTimedOut ? TimeoutError : Error)(problems.join('\n'));
   }
 
@@ -162,20 +202,37 @@ class OutputTest {
     return groups;
   }
 
+  async #untilCommitted(groups: readonly string[]): Promise<void> {
+    await Promise.all(groups.map((group) => this.#cluster.waitFor.lag(group, 0, { timeout: this.#timeoutMs }).catch(ignoreTimeout)));
+  }
+
   /** The service is done when it has committed its input, or has had the time for that. */
   async #learn(groups: readonly string[]): Promise<void> {
     const cluster = this.#cluster;
-    await Promise.all(groups.map((group) => cluster.waitFor.lag(group, 0, { timeout: commitTimeoutMs }).catch(ignoreTimeout)));
+    await this.#untilCommitted(groups);
     const isOutput = (topic: string) => !this.#inputs.has(topic) && !/-(changelog|repartition)$/.test(topic);
-    const findOutputs = () => new Set(cluster.requests({ api: 'Produce' }).flatMap(({ topics }) => topics.filter(isOutput)));
+    const findWritten = () => cluster.requests({ api: 'Produce' }).flatMap(({ topics }) => topics);
+    const findOutputs = () => new Set(findWritten().filter(isOutput));
     // A service may commit before it writes.
     const [anyTopic] = this.#inputs.keys();
     await cluster.records(anyTopic!, { until: () => findOutputs().size > 0 }).catch(ignoreTimeout);
     await cluster.records(anyTopic!, { until: () => false, timeout: 1_000 }).catch(ignoreTimeout);
-    for (const topic of findOutputs()) this.#expected.set(topic, new ExpectedOutput(topic, await cluster.records(topic)));
+    this.#hasStores = findWritten().some((topic) => topic.endsWith('-changelog'));
+    const ordered = findOrderedKeys([...this.#inputs.values()].flat());
+    for (const topic of findOutputs()) {
+      const policy = cluster.declaredTopics.find(({ name }) => name === topic)?.configs.get('cleanup.policy');
+      const isTable = this.#hasStores || policy?.includes('compact') === true;
+      this.#expected.set(topic, new ExpectedOutput(topic, await cluster.records(topic), { isTable, ordered }));
+    }
     if ([...this.#expected.values()].every(({ count }) => count === 0))
       throw new Error('The service has written no record. Without an output topic, explore it in a test, which can check its results.');
   }
+}
+
+function findOrderedKeys(inputs: readonly ReadRecord[]): KeyRules['ordered'] {
+  const isOnePartition = (records: readonly ReadRecord[]) => new Set(records.map(nameOf)).size === 1;
+  if (isOnePartition(inputs)) return 'all';
+  return new Set([...Map.groupBy(inputs, ({ key }) => key)].filter(([, records]) => isOnePartition(records)).map(([key]) => key));
 }
 
 function ignoreTimeout(error: unknown): undefined {

@@ -1,38 +1,50 @@
 import { type ChildProcess, spawnSync } from 'node:child_process';
 import { spawn } from 'cross-spawn';
 import type { Service } from '#embed';
-import { type Clock, escapeControlCharacters, sleep } from '#platform';
+import { type Clock, escapeControlCharacters, waitUpTo } from '#platform';
 import { printNotices } from '../print.ts';
 
 const keptCharacters = 4_000;
-const pollMs = 10;
 const isWindows = process.platform === 'win32';
+
+export interface ProcessOptions {
+  readonly clock: Clock;
+  readonly environment: Readonly<Record<string, string>>;
+  /** The time from SIGTERM to SIGKILL. */
+  readonly graceMs: number;
+  readonly isVerbose: boolean;
+}
 
 /** One start of the command. It has its own process group, so that a signal also reaches a program behind a script or a build tool. */
 export class ServiceProcess implements Service {
   readonly exited: Promise<string>;
+  hasIgnoredSigterm = false;
   readonly #child: ChildProcess;
-  readonly #clock: Clock;
+  readonly #options: ProcessOptions;
   #output = '';
   #hasEnded = false;
 
-  constructor([program = '', ...args]: readonly string[], environment: Readonly<Record<string, string>>, clock: Clock, isVerbose: boolean) {
-    this.#clock = clock;
+  constructor([program = '', ...args]: readonly string[], options: ProcessOptions) {
+    this.#options = options;
     this.#child = spawn(program, args, {
-      stdio: ['ignore', 'pipe', 'pipe'],
+      // A script passes the fourth pipe on to its programs, even if it redirects their output.
+      stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
       detached: !isWindows,
-      env: { ...process.env, ...environment },
+      env: { ...process.env, ...options.environment },
     });
     for (const stream of [this.#child.stdout!, this.#child.stderr!])
       stream.setEncoding('utf8').on('data', (text: string) => {
         this.#output = (this.#output + text).slice(-keptCharacters);
-        if (isVerbose) printNotices(text);
+        if (options.isVerbose) printNotices(text);
       });
-    // The pipes close when the last process of the service has ended.
+    // The pipes close when the last process of the service has ended. One without them must not reach the next run.
     this.exited = new Promise<string>((resolve) => {
       this.#child.on('error', ({ message }) => resolve(message));
       this.#child.on('close', (code, signal) => resolve(signal === null ? `it exits with code ${code}` : `it ends with ${signal}`));
-    }).finally(() => (this.#hasEnded = true));
+    }).finally(() => {
+      if (!isWindows) this.#signal('SIGKILL');
+      this.#hasEnded = true;
+    });
   }
 
   /** The last lines that the service has printed. */
@@ -44,15 +56,21 @@ export class ServiceProcess implements Service {
       .map((line) => escapeControlCharacters(line.replaceAll('\t', '  ')));
   }
 
-  stop(): Promise<void> {
-    return this.#end('SIGTERM');
+  async stop(): Promise<void> {
+    this.#signal('SIGTERM');
+    await waitUpTo(this.#options.clock, this.#options.graceMs, this.exited);
+    this.hasIgnoredSigterm = !this.#hasEnded;
+    await this.kill();
   }
 
-  kill(): Promise<void> {
-    return this.#end('SIGKILL');
+  async kill(): Promise<void> {
+    this.#signal('SIGKILL');
+    // A process that has left the group may keep the pipes open.
+    for (const stream of this.#child.stdio) stream?.destroy();
+    await this.exited;
   }
 
-  async #end(signal: NodeJS.Signals): Promise<void> {
+  #signal(signal: NodeJS.Signals): void {
     const { pid } = this.#child;
     if (this.#hasEnded || pid === undefined) return;
     try {
@@ -63,8 +81,5 @@ export class ServiceProcess implements Service {
     } catch {
       // The group has just ended.
     }
-    // A process that has left the group may keep the pipes open.
-    if (signal === 'SIGKILL') for (const stream of [this.#child.stdout!, this.#child.stderr!]) stream.destroy();
-    while (!this.#hasEnded) await sleep(this.#clock, pollMs);
   }
 }
