@@ -141,7 +141,8 @@ describe('the --json flag of all commands', { timeout: 60_000 }, () => {
     const leaves = listSubcommands(createProgram(undefined, () => {}));
     const supporting = leaves.filter(({ command }) => command.options.some(({ long }) => long === '--json')).map(({ name }) => name);
     expect(supporting).toEqual(leaves.map(({ name }) => name).filter((name) => !commandsWithoutJson.includes(name)));
-    const tested = ['up', 'broker', 'gateway', ...jsonCases.map(({ args }) => args)];
+    // test/end-to-end has the tests of `explore`.
+    const tested = ['up', 'broker', 'gateway', 'explore', ...jsonCases.map(({ args }) => args)];
     expect(supporting.filter((name) => !tested.some((args) => `${args} `.startsWith(`${name} `)))).toEqual([]);
   });
 
