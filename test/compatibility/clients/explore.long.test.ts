@@ -1,0 +1,65 @@
+import { describe, expect, test, vi } from 'vitest';
+import { explore } from '../../support/explore-command.ts';
+import { goProgram, javaProgram, onlyInstalled, type Program } from './programs.ts';
+
+vi.setConfig({ testTimeout: 600_000 });
+
+const relays = onlyInstalled([javaProgram('Java', 'Relay'), goProgram('franz-go', 'franzRelay')]);
+const goRelay = relays.find(({ client }) => client === 'franz-go');
+const [orderCount] = onlyInstalled([javaProgram('Kafka Streams', 'OrderCount')]);
+
+/** @returns the JSON report, with the kinds of the faults that the service has survived */
+async function reportOn({ command, before }: Program, args: readonly string[], ...flags: readonly string[]) {
+  const { stdout, stderr } = await explore([command, ...before, ...args], { flags: ['--json', ...flags] });
+  expect(stdout, stderr).not.toBe('');
+  const report = JSON.parse(stdout);
+  return { ...report, kinds: [...new Set(report.survived?.map((name: string) => name.split(':')[0]))] };
+}
+
+const kindsForAll = ['restart', 'redelivery', 'session-expiry', 'failed-write', 'retriable-error', 'crash', 'offset-gaps'];
+const survivesAll = (...more: readonly string[]) => ({ passed: true, kinds: expect.arrayContaining([...kindsForAll, ...more]) });
+
+describe.each(relays)('a relay with $client', (relay) => {
+  test('loses a record if it ignores a failed write', async () => {
+    const report = await reportOn(relay, ['faulty']);
+
+    expect(report).toMatchObject({ passed: false, faults: ['failed-write:invoices#1'] });
+    expect(report.message).toMatch(/invoices lacks: "ann: invoice for tea".*\nThe input was committed, but its output was never written/);
+  });
+
+  test('passes if it commits after its writes', async () => {
+    expect(await reportOn(relay, ['corrected'])).toMatchObject(survivesAll('duplicate'));
+  });
+});
+
+describe.runIf(goRelay !== undefined)('a relay that retries its writes until they succeed', () => {
+  test('loses a record only in a crash if it commits first', async () => {
+    const report = await reportOn(goRelay!, ['commits-first']);
+
+    expect(report).toMatchObject({ passed: false, faults: ['crash:invoices#1'] });
+    expect(report.message).toContain('invoices lacks: "ann: invoice for tea"');
+    expect(report.message).not.toContain('The same bug shows with');
+  });
+
+  test('passes if it commits last', async () => {
+    expect(await reportOn(goRelay!, ['commits-last'])).toMatchObject(survivesAll('duplicate'));
+  });
+});
+
+describe.runIf(orderCount !== undefined)('a count in Kafka Streams, explored for exactly once', () => {
+  test('passes with exactly_once_v2', async () => {
+    const report = await reportOn(orderCount!, ['processing.guarantee=exactly_once_v2'], '--guarantee=exactly-once');
+
+    expect(report).toMatchObject(survivesAll('lost-response'));
+  });
+
+  test('counts twice with at_least_once', async () => {
+    // With the default of 30 s, each run would take that long.
+    const settings = ['processing.guarantee=at_least_once', 'commit.interval.ms=1000'];
+
+    const report = await reportOn(orderCount!, settings, '--guarantee=exactly-once', '--fault=redelivery:orders-0@0');
+
+    expect(report).toMatchObject({ passed: false, faults: ['redelivery:orders-0@0'] });
+    expect(report.message).toMatch(/counts also has: .*"ann: 4".*\nKafka can deliver a record twice. For exactly once/);
+  });
+});

@@ -1,0 +1,42 @@
+/** Writes an invoice for each order, for the tests of the command `explore`. Without arguments, it is correct. Each argument adds a habit. */
+import { randomUUID } from 'node:crypto';
+import { appendFileSync } from 'node:fs';
+import kafkajs from 'kafkajs';
+
+export type Habit = 'swallows-errors' | 'exits-on-error' | 'ignores-sigterm' | 'stamps-json' | 'stamps-text' | 'overtakes' | 'one-key';
+
+const has = (habit: Habit) => process.argv.includes(habit);
+if (process.env['PID_FILE']) appendFileSync(process.env['PID_FILE'], `${process.pid}\n`);
+
+const kafka = new kafkajs.Kafka({ brokers: process.env['KAFKA_BOOTSTRAP_SERVERS']!.split(','), logLevel: kafkajs.logLevel.ERROR });
+const producer = kafka.producer({ createPartitioner: kafkajs.Partitioners.DefaultPartitioner });
+// A consumer stops only after its pending fetch, which takes 5 s by default.
+const consumer = kafka.consumer({ groupId: 'relay', maxWaitTimeInMs: 50 });
+
+process.on('SIGTERM', async () => {
+  if (has('ignores-sigterm')) return;
+  await consumer.disconnect();
+  process.exit(0);
+});
+
+function invoiceFor(order: string): string {
+  if (has('stamps-json')) return JSON.stringify({ id: randomUUID(), order, created: { at: Date.now() } });
+  return has('stamps-text') ? `${new Date().toISOString()} invoice ${randomUUID()} for ${order}` : `invoice for ${order}`;
+}
+
+async function write({ key, value }: kafkajs.KafkaMessage): Promise<void> {
+  try {
+    await producer.send({ topic: 'invoices', messages: [{ key: has('one-key') ? 'all' : key, value: invoiceFor(String(value)) }] });
+  } catch (error) {
+    if (has('exits-on-error')) process.exit(1);
+    if (!has('swallows-errors')) throw error;
+  }
+}
+
+await producer.connect();
+await consumer.subscribe({ topic: 'orders' });
+await consumer.run(
+  has('overtakes')
+    ? { eachBatch: async ({ batch }) => void (await Promise.all(batch.messages.map(write))) }
+    : { eachMessage: ({ message }) => write(message) },
+);

@@ -1,0 +1,143 @@
+import { describe, expect, test, vi } from 'vitest';
+import { explore, relay, startExploring } from '../support/explore-command.ts';
+
+vi.setConfig({ testTimeout: 180_000 });
+
+const passed = { code: 0, stdout: expect.stringMatching(/^The service survives /), leftovers: [] };
+
+describe('a correct service', () => {
+  test('passes, with a line for each fault and a summary', async () => {
+    const result = await explore(relay(), { flags: ['--skip=duplicate,restart:orders#2'] });
+
+    expect(result).toMatchObject(passed);
+    const [first, ...progress] = result.stderr.trim().split('\n');
+    expect(first).toBe('Running the service twice without faults.');
+    expect(progress.map((line) => line.split(' ')[0])).toEqual(progress.map((_, index) => `${index + 1}/${progress.length}`));
+    expect(result.stdout).toContain(`The service survives ${progress.length} faults:\n  restart:orders#1, restart:orders#3\n`);
+    expect(result.stdout).toContain('  crash:invoices#1\n');
+    expect(result.stdout).toContain('Not tried: restart:orders#2, duplicate (skipped).\n');
+  });
+
+  test('is started again if it exits after a failed write', async () => {
+    expect(await explore(relay('exits-on-error'), { flags: ['--fault=failed-write:invoices#2'] })).toMatchObject(passed);
+  });
+
+  test.each(['"$@"; true', '"$@" > /dev/null 2>&1; true'])('is stopped and started behind sh -c %s', async (script) => {
+    expect(await explore(['sh', '-c', script, 'sh', ...relay()], { flags: ['--fault=restart:orders#1'] })).toMatchObject(passed);
+  });
+
+  test('is killed if it ignores SIGTERM', async () => {
+    const result = await explore(relay('ignores-sigterm'), { flags: ['--fault=restart:orders#1'] });
+
+    expect(result).toMatchObject(passed);
+    expect(result.stderr).toContain('The service has not ended 10 s after SIGTERM, so each stop kills it.\n');
+  });
+
+  test('passes on three brokers, with --json', async () => {
+    const { code, stdout } = await explore(relay(), { flags: ['--count=3', '--fault=redelivery:orders-0@0', '--json'] });
+
+    expect({ code, ...JSON.parse(stdout) }).toEqual({ code: 0, passed: true, survived: ['redelivery:orders-0@0'], notTried: [] });
+  });
+
+  test('has not passed if its only fault does not happen', async () => {
+    const { code, stdout } = await explore(relay(), { flags: ['--fault=failed-write:typo#1'] });
+
+    expect(code).toBe(1);
+    expect(stdout).toBe('No fault was tried.\nNot tried: failed-write:typo#1 (it did not happen in this run).\n');
+  });
+
+  test('gets its input encoded with the schema of the init file', async () => {
+    const schemas = { 'orders-value': { schema: { type: 'record', name: 'Order', fields: [{ name: 'item', type: 'string' }] } } };
+    const topics = { orders: { records: [{ key: 'ann', value: { item: 'tea' } }] }, invoices: 1 };
+
+    const { stdout } = await explore(relay('swallows-errors'), { init: { schemas, topics }, flags: ['--fault=failed-write:invoices#1'] });
+
+    expect(stdout).toContain(String.raw`invoices lacks: "ann: invoice for \u0000\u0000\u0000\u0000\u0001\u0006tea"`);
+  });
+
+  test('may change the order of a key whose input comes from several partitions', async () => {
+    const records = [0, 1].map((partition) => ({ partition, key: `customer-${partition}`, value: `order-${partition}` }));
+    const init = { topics: { orders: { partitions: 2, records }, invoices: 1 } };
+
+    expect(await explore(relay('one-key'), { init, flags: ['--fault=late-partition:orders-0'] })).toMatchObject(passed);
+  });
+});
+
+describe.each([
+  { habit: 'stamps-json', ignored: 'value.id, value.created.at' },
+  { habit: 'stamps-text', ignored: 'value.0, value.2' },
+] as const)('output with random ids and times ($habit)', ({ habit, ignored }) => {
+  test('passes', async () => {
+    const result = await explore(relay(habit), { flags: ['--fault=restart:orders#1'] });
+
+    expect(result).toMatchObject(passed);
+    expect(result.stderr).toContain(`Ignoring what differs between these runs in invoices: ${ignored}.\n`);
+  });
+
+  test('still shows which record is lost', async () => {
+    const { stdout } = await explore(relay(habit, 'swallows-errors'), { flags: ['--fault=failed-write:invoices#2'] });
+
+    expect(stdout).toMatch(/^ {2}invoices lacks: "bob: /m);
+  });
+});
+
+describe('a faulty service', () => {
+  test('is reported once, and the line of the report repeats the failure', async () => {
+    const { code, stdout } = await explore(relay('swallows-errors'), { flags: ['--json', '--skip=restart,duplicate,redelivery'] });
+
+    const report = JSON.parse(stdout);
+    expect({ code, ...report }).toMatchObject({ code: 1, passed: false, faults: ['failed-write:invoices#1'] });
+    const [, fault] = /KAFKA_FAULT='(.*)'/.exec(report.message)!;
+    const repeated = await explore(relay('swallows-errors'), { env: { KAFKA_FAULT: fault } });
+    expect(repeated.stdout).toContain('invoices lacks: "ann: invoice for tea"');
+  });
+
+  test('is blamed if a retry changes the order of a key', async () => {
+    const { code, stdout } = await explore(relay('overtakes'), { flags: ['--fault=retriable-error:invoices#1'] });
+
+    expect(stdout).toContain('invoices has another order: "ann: invoice for rice", "ann: invoice for tea"\nThe retry of a write');
+    expect(code).toBe(1);
+  });
+
+  test('is not explored if it never connects', async () => {
+    const { code, stdout } = await explore(['sh', '-c', 'echo connecting to kafka:9092; sleep 600']);
+
+    expect(code).toBe(1);
+    expect(stdout).toContain('The service has not fetched from orders. It must connect to KAFKA_BOOTSTRAP_SERVERS');
+    expect(stdout).toContain('The last output of the service:\n  connecting to kafka:9092\n');
+  });
+});
+
+test.each([
+  { signal: 'SIGINT', code: 130 },
+  { signal: 'SIGTERM', code: 143 },
+] as const)('$signal during a fault ends explore with $code, and leaves nothing', async ({ signal, code }) => {
+  const { program, leftovers } = startExploring(relay());
+  await program.untilError('restart:orders#2', 60_000);
+
+  program.signal(signal);
+
+  expect(await program.ended).toBe(code);
+  expect(leftovers()).toEqual([]);
+  expect(program.output).toBe('');
+});
+
+test.each([
+  { service: ['./billing'], error: './billing: no such program. After --, name a program on PATH, or the path of an executable file.' },
+  { service: [], error: 'Name the service after --, as in: ' },
+  { init: { topics: { orders: 1 } }, error: 'kafka.json has no records. Add some to the input topics of the service.' },
+  { flags: ['--init=missing.yaml'], error: 'missing.yaml: cannot read the init file (ENOENT). Check the path.' },
+  { flags: ['--count=0'], error: '--count=0: must be an integer from 1 to 9.' },
+  { flags: ['--count=many'], error: '--count="many": must be an integer from 1 to 9.' },
+  { flags: ['--port=x'], error: '--port=x: must be a port number from 1 to 65535.' },
+  { flags: ['--skip=restart,duplicates'], error: '--skip="duplicates": unknown kind of fault. Did you mean' },
+  { flags: ['--skip=restart:orders'], error: '--skip="restart:orders": is not the name of a fault. Copy one from a report' },
+  { flags: ['--fault=crash'], error: '--fault="crash": is not the name of a fault. Copy one from a report' },
+  { env: { KAFKA_FAULT: 'crash' }, error: 'KAFKA_FAULT="crash": is not the name of a fault. Copy one from a report' },
+  { flags: ['--guarantee=once'], error: "option '--guarantee <name>' argument 'once' is invalid. Allowed choices are at-least-once" },
+])('explore refuses to start: $error', async ({ service = relay(), error, ...options }) => {
+  const { code, stdout, stderr } = await explore(service, options);
+
+  expect(stderr.slice(0, `error: ${error}`.length)).toBe(`error: ${error}`);
+  expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
+});
