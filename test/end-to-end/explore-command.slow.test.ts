@@ -26,6 +26,10 @@ describe('a correct service', () => {
     expect(await explore(['sh', '-c', script, 'sh', ...relay()], { flags: ['--fault=restart:orders#1'] })).toMatchObject(passed);
   });
 
+  test('may write a status at each start', async () => {
+    expect(await explore(relay('greets'), { flags: ['--fault=restart:orders#1'] })).toMatchObject(passed);
+  });
+
   test('is killed if it ignores SIGTERM', async () => {
     const result = await explore(relay('ignores-sigterm'), { flags: ['--fault=restart:orders#1'] });
 

@@ -27,7 +27,7 @@ interface Options {
 export function startExploring(service: readonly string[], { flags = [], init, env }: Options = {}) {
   const directory = mkdtempSync(join(tmpdir(), 'explore-'));
   const [temporary, pidFile] = [join(directory, 'tmp'), join(directory, 'pids')];
-  const topics = { orders: { partitions: 1, records }, invoices: 1, counts: 1 };
+  const topics = { orders: { partitions: 1, records }, invoices: 1, counts: 1, status: 1 };
   mkdirSync(temporary);
   writeFileSync(join(directory, 'kafka.json'), JSON.stringify(init ?? { topics }));
   const program = runMain(['explore', '--init=kafka.json', ...flags, '--', ...service], {

@@ -1,5 +1,5 @@
 import { tmpdir } from 'node:os';
-import { nameOf } from '#client';
+import { isSystemTopic, nameOf } from '#client';
 import { clientEnvironment } from '#container';
 import {
   type Exploration,
@@ -160,13 +160,15 @@ class OutputTest {
     const cluster = this.#cluster;
     const number = ++this.#runs;
     const groups = await this.#untilConsuming();
+    // Records that come before the input, such as a status at each start, are no result of it.
+    const unrelated = this.#findWritten();
     for (const [topic, records] of this.#inputs) {
       const copies = records.map(({ keyBytes: key, valueBytes: value, headerList, partition, timestamp }) => {
         return { key, value, partition, timestamp, headers: Object.fromEntries(headerList.map((header) => [header.key, header.value])) };
       });
       await cluster.produce(topic, copies);
     }
-    if (number === 1) return this.#learn(groups);
+    if (number === 1) return this.#learn(groups, new Set([...unrelated, ...this.#inputs.keys()]));
     const problems: string[] = [];
     const startedAt = this.#clock.monotonic();
     if (this.#hasStores) await this.#untilCommitted(groups);
@@ -202,22 +204,25 @@ class OutputTest {
     return groups;
   }
 
+  #findWritten(): string[] {
+    return this.#cluster.requests({ api: 'Produce' }).flatMap(({ topics }) => topics);
+  }
+
   async #untilCommitted(groups: readonly string[]): Promise<void> {
     await Promise.all(groups.map((group) => this.#cluster.waitFor.lag(group, 0, { timeout: this.#timeoutMs }).catch(ignoreTimeout)));
   }
 
   /** The service is done when it has committed its input, or has had the time for that. */
-  async #learn(groups: readonly string[]): Promise<void> {
+  async #learn(groups: readonly string[], ignored: ReadonlySet<string>): Promise<void> {
     const cluster = this.#cluster;
     await this.#untilCommitted(groups);
-    const isOutput = (topic: string) => !this.#inputs.has(topic) && !/-(changelog|repartition)$/.test(topic);
-    const findWritten = () => cluster.requests({ api: 'Produce' }).flatMap(({ topics }) => topics);
-    const findOutputs = () => new Set(findWritten().filter(isOutput));
+    const isOutput = (topic: string) => !ignored.has(topic) && !isSystemTopic(topic) && !/-(changelog|repartition)$/.test(topic);
+    const findOutputs = () => new Set(this.#findWritten().filter(isOutput));
     // A service may commit before it writes.
     const [anyTopic] = this.#inputs.keys();
     await cluster.records(anyTopic!, { until: () => findOutputs().size > 0 }).catch(ignoreTimeout);
     await cluster.records(anyTopic!, { until: () => false, timeout: 1_000 }).catch(ignoreTimeout);
-    this.#hasStores = findWritten().some((topic) => topic.endsWith('-changelog'));
+    this.#hasStores = this.#findWritten().some((topic) => topic.endsWith('-changelog'));
     const ordered = findOrderedKeys([...this.#inputs.values()].flat());
     for (const topic of findOutputs()) {
       const policy = cluster.declaredTopics.find(({ name }) => name === topic)?.configs.get('cleanup.policy');

@@ -3,7 +3,15 @@ import { randomUUID } from 'node:crypto';
 import { appendFileSync } from 'node:fs';
 import kafkajs from 'kafkajs';
 
-export type Habit = 'swallows-errors' | 'exits-on-error' | 'ignores-sigterm' | 'stamps-json' | 'stamps-text' | 'overtakes' | 'one-key';
+export type Habit =
+  | 'swallows-errors'
+  | 'exits-on-error'
+  | 'ignores-sigterm'
+  | 'stamps-json'
+  | 'stamps-text'
+  | 'overtakes'
+  | 'one-key'
+  | 'greets';
 
 const has = (habit: Habit) => process.argv.includes(habit);
 if (process.env['PID_FILE']) appendFileSync(process.env['PID_FILE'], `${process.pid}\n`);
@@ -34,6 +42,7 @@ async function write({ key, value }: kafkajs.KafkaMessage): Promise<void> {
 }
 
 await producer.connect();
+if (has('greets')) await producer.send({ topic: 'status', messages: [{ value: `started at ${Date.now()}` }] });
 await consumer.subscribe({ topic: 'orders' });
 await consumer.run(
   has('overtakes')
