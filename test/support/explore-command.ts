@@ -49,6 +49,7 @@ export function startExploring(service: readonly string[], { flags = [], init, e
 export async function explore(service: readonly string[], options?: Options) {
   const { program, leftovers } = startExploring(service, options);
   const code = await program.ended;
+  if (code === 1 && program.output === '') throw new Error(`explore has failed without a report:\n${program.errors}`);
   return { code, stdout: program.output, stderr: program.errors, leftovers: leftovers() };
 }
 
