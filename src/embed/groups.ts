@@ -48,8 +48,8 @@ async function resetGroup(cluster: DirectCluster, clients: ClientActivity, group
 /** Leaves the group on behalf of these members. An error in a response means that the member has left already. */
 export async function removeMembers(
   cluster: DirectCluster,
-  { groupId, type }: DescribedGroup,
-  members: readonly GroupMember[],
+  { groupId, type }: Pick<DescribedGroup, 'groupId' | 'type'>,
+  members: readonly Pick<GroupMember, 'memberId'>[],
 ): Promise<void> {
   for (const { memberId } of members) {
     const heartbeat = { groupId, memberId, memberEpoch: -1 };

@@ -30,6 +30,10 @@ describe('a correct service', () => {
     expect(await explore(relay('greets'), { flags: ['--fault=restart:orders#1'] })).toMatchObject(passed);
   });
 
+  test('may end while it joins its group', async () => {
+    expect(await explore(relay('leaves-pending-member'), { flags: ['--fault=restart:orders#1'] })).toMatchObject(passed);
+  });
+
   test('is killed if it ignores SIGTERM', async () => {
     const result = await explore(relay('ignores-sigterm'), { flags: ['--fault=restart:orders#1'] });
 

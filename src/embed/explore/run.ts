@@ -82,6 +82,8 @@ export class Run implements Stage, RunControl, ExploreRun {
   readonly #hooks: FaultHooks;
   readonly #inputs = new Map<string, string[]>();
   readonly #scripts = new Set<Promise<void>>();
+  /** The groups of the member ids that were handed out, but have not joined yet (KIP-394). DescribeGroups does not show them. */
+  readonly #pendingMembers = new Map<string, string>();
   readonly #startedAt: number;
   /** Monotonic time of the last input, or of the end of a script. Timeouts count from here. */
   #changedAt = 0;
@@ -240,6 +242,7 @@ export class Run implements Stage, RunControl, ExploreRun {
     if (api === 'Fetch') return this.#fetch(received);
     if (api === 'Produce') return this.#write(received);
     if (api === 'OffsetCommit' || api === 'TxnOffsetCommit') return this.#commit(received);
+    if (api === 'JoinGroup') return this.#join(received);
     if (api === 'OffsetFetch')
       return whenServed(received.serve(), (response) => this.trace.withFirstPositions(received, response as OffsetFetchResponse));
     if (api !== 'EndTxn' && !api.endsWith('Heartbeat')) return received.serve();
@@ -257,6 +260,15 @@ export class Run implements Stage, RunControl, ExploreRun {
   /** A fault that has not happened when the test ends must not hit the final stop. */
   get #activeHooks(): FaultHooks {
     return this.#state === 'running' || this.#scripts.size > 0 ? this.#hooks : {};
+  }
+
+  #join(received: InterceptedRequest): Outcome {
+    const { groupId, memberId } = received.request as { groupId: string; memberId: string };
+    this.#pendingMembers.delete(memberId);
+    return whenServed(received.serve(), (response) => {
+      if (errorIn(response) === 'MEMBER_ID_REQUIRED') this.#pendingMembers.set((response as { memberId: string }).memberId, groupId);
+      return response;
+    });
   }
 
   #fetch(received: InterceptedRequest): Outcome {
@@ -392,6 +404,10 @@ export class Run implements Stage, RunControl, ExploreRun {
       return groups.every((group) => group.members.every(({ memberId }) => isGone(group, memberId)));
     };
     await this.until(removeGone, defaultQuietMs);
+    for (const [memberId, groupId] of this.#pendingMembers) {
+      this.#pendingMembers.delete(memberId);
+      await removeMembers(this.cluster, { groupId, type: 'classic' }, [{ memberId }]);
+    }
     await Promise.all(brokers.map(({ broker }) => broker?.abortOpenTransactions()));
   }
 

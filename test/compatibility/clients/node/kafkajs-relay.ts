@@ -11,7 +11,8 @@ export type Habit =
   | 'stamps-text'
   | 'overtakes'
   | 'one-key'
-  | 'greets';
+  | 'greets'
+  | 'leaves-pending-member';
 
 const has = (habit: Habit) => process.argv.includes(habit);
 if (process.env['PID_FILE']) appendFileSync(process.env['PID_FILE'], `${process.pid}\n`);
@@ -23,9 +24,18 @@ const consumer = kafka.consumer({ groupId: 'relay', maxWaitTimeInMs: 50 });
 
 process.on('SIGTERM', async () => {
   if (has('ignores-sigterm')) return;
+  if (has('leaves-pending-member')) return exitWhileJoining();
   await consumer.disconnect();
   process.exit(0);
 });
+
+/** Exits when another consumer has got its member id, and before it joins with that id. */
+async function exitWhileJoining(): Promise<void> {
+  const other = kafka.consumer({ groupId: 'relay' });
+  other.on(other.events.REQUEST, ({ payload }) => payload.apiName === 'JoinGroup' && process.exit(0));
+  await other.subscribe({ topic: 'orders' });
+  await other.run();
+}
 
 function invoiceFor(order: string): string {
   if (has('stamps-json')) return JSON.stringify({ id: randomUUID(), order, created: { at: Date.now() } });
