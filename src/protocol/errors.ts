@@ -197,7 +197,8 @@ export function errorSentence(name: ErrorName): string {
  * Matches messages that start with an ordinary word, which can be capitalized, and not with a name. For example, "group readers is empty"
  * starts with an ordinary word, but "group is empty" may start with the name of a group.
  */
-const startsWithCommonWord = /^(the|an|there|this|on broker|no|nothing|nobody|it|(group|topic|broker|partition) (?!(is|has|was|holds) )\S+) /;
+const startsWithCommonWord =
+  /^(the|an|there|this|on broker|no|nothing|nobody|it|(group|topic|broker|partition) (?!(is|has|was|holds) )\S+) /;
 
 /**
  * Converts an error message to a sentence: adds a full stop if necessary, and a capital letter unless the message starts with a name. For
