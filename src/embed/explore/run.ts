@@ -95,6 +95,7 @@ export class Run implements Stage, RunControl, ExploreRun {
   #groups = 0;
   #expiredAt = Number.NEGATIVE_INFINITY;
   #crashes = 0;
+  #crashLimit = maxCrashes;
   #isCommitted = false;
   #hasHappened = false;
   #hasWaited = false;
@@ -134,7 +135,7 @@ export class Run implements Stage, RunControl, ExploreRun {
   noteCrash(reason: string): void {
     this.trace.tell(`the service crashes: ${reason}`);
     if (this.#restarting !== undefined || this.#state !== 'running') return;
-    if (this.#trial.fault === undefined || this.#services.isEmpty || ++this.#crashes > maxCrashes)
+    if (this.#trial.fault === undefined || this.#services.isEmpty || ++this.#crashes > this.#crashLimit)
       this.#failure ??= { type: 'test', error: new Error(`The service crashes: ${reason}`) };
     else void this.play(() => this.restart());
   }
@@ -287,7 +288,7 @@ export class Run implements Stage, RunControl, ExploreRun {
     const writes = this.trace.noteWrites(received);
     const disturbed = this.#activeHooks.write?.(writes, received);
     // A service may exit after each failed write. That is a crash loop only if it outlasts the fault.
-    if (disturbed !== undefined) this.#crashes = 0;
+    if (disturbed !== undefined) this.#crashLimit = this.#crashes + maxCrashes;
     return Promise.resolve(disturbed ?? received.serve()).then((response) => {
       for (const write of writes) this.trace.noteWritten(received, write, errorIn(response));
       return response;
