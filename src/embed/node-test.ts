@@ -16,7 +16,7 @@ const beforeEachTest: TestHooks['beforeEach'] = (action) =>
       isRunning: () => !test.signal.aborted,
       explainFailure: (report) =>
         test.after(async () => {
-          if (test.error) test.diagnostic(await report());
+          if (test.error && !String(test.error).includes('KAFKA_FAULT')) test.diagnostic(await report());
         }),
     });
   });

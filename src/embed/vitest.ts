@@ -60,7 +60,8 @@ const beforeEachTest: TestHooks['beforeEach'] = (action) => {
       explainFailure: (report) =>
         onTestFailed(async () => {
           const error = task.result?.errors?.at(-1);
-          if (error !== undefined) error.message += `\n\n${await report()}\n`;
+          // The story of explore is about an earlier run than the state of the cluster.
+          if (error !== undefined && !error.message.includes('KAFKA_FAULT')) error.message += `\n\n${await report()}\n`;
         }),
     });
   });

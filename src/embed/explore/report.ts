@@ -1,4 +1,5 @@
 /** Words the results: what the service did, where the fault came, what was expected, and the usual remedy. */
+import { inspect } from 'node:util';
 import type { Exploration, FaultKind } from './api.ts';
 import { nameOfFault, type PlannedFault } from './fault-name.ts';
 import type { RunResult } from './run.ts';
@@ -26,10 +27,10 @@ const conditions: Record<FaultKind, string> = {
 /** The reason and the usual remedy of each type of bug. */
 const explanations = {
   repeat:
-    'Kafka can deliver a record twice. Store an id with each result, and skip the ids that you know. Compute output only from the input, so that a repeat is identical.',
+    'Kafka can deliver a record twice. Store an id with each result. For a known id, change nothing, but write the same output again.',
   duplicate:
     "A producer that retries can write a record twice, at two offsets. Recognize a repeat by an id in the record. If your producers never do that, skip the fault 'duplicate'.",
-  loss: 'The input was committed, but its output was never written. Commit an offset only after its writes have succeeded, and stop if one fails. Many clients commit automatically before that.',
+  loss: 'The input was committed, but its output was never written. Commit an offset only after its writes have succeeded, and end the process if one fails. Many clients commit automatically before that. A repeat must write its output again.',
   stopped:
     'A rebalance or a failed commit is normal, but this consumer did not return. Catch the error and go on: Kafka delivers the records again. Or end the process, so that it is restarted.',
   stuck: 'A service that cannot stop is killed in production. Close all its clients, and give each retry loop a way out.',
@@ -87,9 +88,7 @@ export function describeFailure({ story, failure }: RunResult): string {
   const lines = story
     .slice(from)
     .map(({ text, isFault, count }) => `  ${isFault ? '>' : ' '} ${text}${count > 1 ? ` (${count} times)` : ''}`);
-  const error = messageOf(failure!.error)
-    .split('\n')
-    .filter((line) => line.trim() !== '');
+  const error = [...messageOf(failure!.error).split('\n'), ...describeValues(failure!.error)].filter((line) => line.trim() !== '');
   return [
     ...(from > 0 ? ['    ...'] : []),
     ...shorten(lines, maxStoryLines),
@@ -98,6 +97,15 @@ export function describeFailure({ story, failure }: RunResult): string {
       maxErrorLines,
     ),
   ].join('\n');
+}
+
+/** The values that the message of a Vitest assertion has shortened. The runner shows a diff only for the first bug. */
+function describeValues(error: unknown): string[] {
+  const { actual, expected } = Object(error) as { actual?: unknown; expected?: unknown };
+  if (expected === undefined || !/…|\[ Array\(/.test(messageOf(error))) return [];
+  return Object.entries({ expected, actual }).map(
+    ([name, value]) => `${name}: ${inspect(value, { breakLength: 1000, maxArrayLength: 10 })}`,
+  );
 }
 
 export function summarize({ survived, notTried }: Omit<Exploration, 'summary'>, crashes: readonly string[]): string {

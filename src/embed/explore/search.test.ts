@@ -60,6 +60,14 @@ test('a test gets the faults that fit what it does, and each name can be parsed'
   expect(survived.map((name) => nameOfFault(parseFault('fault', name)))).toEqual(survived);
 });
 
+test('a story shows the values that the message of an assertion has shortened', () => {
+  const error = Object.assign(new Error('expected [ 1, …(2) ] to deeply equal [ 1, …(1) ]'), { actual: [1, 2, 2], expected: [1, 2] });
+
+  const result = search((fault) => fault === 'redelivery:orders-0@0' && { failure: { type: 'test', error } });
+
+  expect(String(result)).toContain('  expected: [ 1, 2 ]\n  actual: [ 1, 2, 2 ]');
+});
+
 test('with exactly once, a response gets lost, and the input has no duplicates', () => {
   const { summary } = search(() => false, { guarantee: 'exactly-once' }) as { summary: string };
 

@@ -48,6 +48,7 @@ test("the README's test finds its bug with the packed package", { timeout: 130_0
   const { stdout, stderr } = await run(process.execPath, args, options);
 
   expect(stdout + stderr).toContain("Repeat this run: KAFKA_FAULT='redelivery:payments-0@0'");
+  expect(stdout + stderr).not.toContain('State of the Kafka cluster');
 });
 
 test('the package contains each file that its exports name, and the tests below know each entry point', () => {
