@@ -5,6 +5,7 @@ import { type ExitCode, exitCodes } from './exit-codes.ts';
 const exitCodeBySignal = {
   SIGINT: exitCodes.interrupted,
   SIGBREAK: exitCodes.interrupted,
+  SIGQUIT: exitCodes.interrupted,
   SIGHUP: exitCodes.terminated,
   SIGTERM: exitCodes.terminated,
 } as const;

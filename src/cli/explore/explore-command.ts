@@ -54,7 +54,9 @@ export async function runExplore(words: readonly string[], flags: ExploreFlags):
   const port = flags.port === undefined ? 0 : parsePort('--port', flags.port);
   const processes: ServiceProcess[] = [];
   const interruption = Promise.withResolvers<ExitCode>();
-  const removeHandlers = onStopSignals(clock, { onFirstSignal: interruption.resolve, onRepeatedSignal: interruption.resolve });
+  // The service has its own process group, so no signal of the terminal reaches it.
+  const handlers = { onFirstSignal: interruption.resolve, onRepeatedSignal: interruption.resolve };
+  const removeHandlers = onStopSignals(clock, handlers, ['SIGINT', 'SIGBREAK', 'SIGQUIT', 'SIGTERM', 'SIGHUP']);
   let cluster: KafkaCluster | undefined;
   let isOver = false;
   const explore = async (started: KafkaCluster) => {
@@ -74,7 +76,7 @@ export async function runExplore(words: readonly string[], flags: ExploreFlags):
           processes.push(new ServiceProcess(words, { clock, environment, graceMs, isVerbose: flags.verbose === true }));
           return processes.at(-1)!;
         });
-        await test.run();
+        await test.run(run.fault !== undefined);
       },
       {
         guarantee: flags.guarantee,
@@ -139,7 +141,7 @@ async function takeInputs(cluster: KafkaCluster, file: string): Promise<Map<stri
   return new Map(inputs);
 }
 
-/** The test of a service that has none. Its first two runs learn what to expect. */
+/** The test of a service that has none. Its runs without faults learn what to expect. */
 class OutputTest {
   readonly #cluster: KafkaCluster;
   readonly #inputs: ReadonlyMap<string, readonly ReadRecord[]>;
@@ -156,7 +158,7 @@ class OutputTest {
     this.#inputs = inputs;
   }
 
-  async run(): Promise<void> {
+  async run(hasFault: boolean): Promise<void> {
     const cluster = this.#cluster;
     const number = ++this.#runs;
     const groups = await this.#untilConsuming();
@@ -174,14 +176,16 @@ class OutputTest {
     if (this.#hasStores) await this.#untilCommitted(groups);
     let hasTimedOut = false;
     for (const [topic, expected] of this.#expected) {
-      const until = (records: readonly ReadRecord[]) => (number === 2 ? expected.isAsLongAs(records) : expected.isCompleteIn(records));
+      const until = (records: readonly ReadRecord[]) => (hasFault ? expected.isCompleteIn(records) : expected.isAsLongAs(records));
       const found: ReadRecord[] | undefined = hasTimedOut
         ? undefined
         : await cluster.records(topic, { until, timeout: this.#timeoutMs }).catch(ignoreTimeout);
       hasTimedOut ||= found === undefined;
       const records = found ?? (await cluster.records(topic).catch(ignoreError)) ?? [];
-      if (number === 2) expected.learnFrom(records);
-      if (number === 2 && expected.varying.length > 0)
+      const ignored = expected.varying.length;
+      // A coarse time, such as the minute, may differ only in a later run.
+      if (!hasFault) expected.learnFrom(records);
+      if (expected.varying.length > ignored)
         printNotice(`Ignoring what differs between these runs in ${topic}: ${expected.varying.join(', ')}.`);
       problems.push(...expected.compare(records));
     }

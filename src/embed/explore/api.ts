@@ -43,6 +43,8 @@ export interface Service {
 
 /** One run of an explored test. */
 export interface ExploreRun {
+  /** The name of the fault of this run. Undefined in a run without faults. */
+  readonly fault: string | undefined;
   /**
    * Starts a service, and stops it when the run ends. Some faults restart it, so `start` must be repeatable. Keep what stands for a
    * database outside of `start`, but inside the test.

@@ -90,6 +90,20 @@ test('topics that were created before the exploration exist in each run', async 
   expect((await cluster.explore(relayTest(cluster), { fault: 'duplicate:orders#1' })).survived).toEqual(['duplicate:orders#1']);
 });
 
+test('a repeat does not pass for an equal record that the test causes later', async () => {
+  await using cluster = await startCluster({ topics });
+  const values = ['on', 'off', 'on'];
+  const stepwise = async (run: ExploreRun) => {
+    await run.start(() => startRelay(cluster));
+    for (const [index, value] of values.entries()) {
+      await cluster.produce('orders', value);
+      expect((await cluster.records('invoices', { n: index + 1 })).map((record) => record.value)).toEqual(values.slice(0, index + 1));
+    }
+  };
+
+  expect(await cluster.explore(stepwise, { fault: 'duplicate:orders#1' })).toMatchObject({ survived: ['duplicate:orders#1'] });
+});
+
 test('a fault whose record does not exist is not tried', async () => {
   await using cluster = await startCluster({ topics });
 

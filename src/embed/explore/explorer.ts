@@ -73,7 +73,9 @@ export class Explorer {
         if (clock.monotonic() >= endsAt) run.abort((interruption ??= this.#search.interrupt(deadline!.advice)));
         if (interruption !== undefined || run.isTestHanging) hanging.resolve({ error: new Error('The test does not end.') });
       });
-      const testing = (async () => void (await test({ start: (start) => run.start(start) })))().catch((error) => ({ error }));
+      const testing = (async () => void (await test({ fault: run.fault, start: (start) => run.start(start) })))().catch((error) => ({
+        error,
+      }));
       const ending = Promise.race([testing, hanging.promise]).then((failure) => this.endRun(run, failure));
       // A service that is slow to stop must not hide the story either.
       const tooLate = hanging.promise.then(async () => (interruption ? void (await sleep(clock, deadlineMarginMs / 2)) : ending));

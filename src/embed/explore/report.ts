@@ -36,7 +36,8 @@ const explanations = {
   stuck: 'A service that cannot stop is killed in production. Close all its clients, and give each retry loop a way out.',
   state:
     'The service loses what it keeps in memory when it restarts, or when a partition moves. Store that state before the commit, or rebuild it at the start.',
-  order: 'The retry of a write has overtaken or repeated other writes. Enable idempotence in the producer, or wait for each write.',
+  order:
+    'The retry of a write has overtaken, repeated or replaced other writes. Enable idempotence in the producer and give records a key, or wait for each write.',
   'offset-gaps': 'Transactions and compaction leave gaps between offsets. Use the offsets that you have received, and never count them.',
   tombstone: 'In a compacted topic, a record without a value deletes its key. Handle a null value.',
   'late-partition':

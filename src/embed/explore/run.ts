@@ -14,7 +14,7 @@ import type { ReadRecord } from '../record.ts';
 import type { ResetParts } from '../reset.ts';
 import type { RunControl } from '../run-control.ts';
 import type { ExploreRun } from './api.ts';
-import type { PlannedFault } from './fault-name.ts';
+import { nameOfFault, type PlannedFault } from './fault-name.ts';
 import { faults } from './faults.ts';
 import { contentOfRecord, hideRepeats } from './repeats.ts';
 import { Services, StuckServiceError } from './services.ts';
@@ -81,6 +81,7 @@ export class Run implements Stage, RunControl, ExploreRun {
   readonly #services: Services;
   readonly #hooks: FaultHooks;
   readonly #inputs = new Map<string, string[]>();
+  readonly #steps: Map<string, number>[] = [];
   readonly #scripts = new Set<Promise<void>>();
   /** The groups of the member ids that were handed out, but have not joined yet (KIP-394). DescribeGroups does not show them. */
   readonly #pendingMembers = new Map<string, string>();
@@ -111,6 +112,10 @@ export class Run implements Stage, RunControl, ExploreRun {
     this.quietMs = Math.max(defaultQuietMs, Math.min(2 * (baseline?.trace.reactionMs ?? 0), maxSettleMs));
     this.#services = new Services(parts.direct.clock, (reason) => this.noteCrash(reason));
     this.#hooks = fault === undefined ? {} : faults[fault.kind](this, fault.place, fault.at ?? 0);
+  }
+
+  get fault(): string | undefined {
+    return this.#trial.fault && nameOfFault(this.#trial.fault);
   }
 
   get baseline(): Baseline {
@@ -149,6 +154,7 @@ export class Run implements Stage, RunControl, ExploreRun {
     const { name: topic } = input.topic;
     const partitions = getOrInsert(this.#inputs, topic, () => []);
     const before = partitions.length;
+    this.#steps.push(new Map(this.trace.written));
     this.#changedAt = this.trace.now;
     for (const { partition } of input.records) partitions.push(nameOf({ topic, partition }));
     const writing = this.#hooks.produce?.(input, before) ?? this.write(input);
@@ -184,7 +190,9 @@ export class Run implements Stage, RunControl, ExploreRun {
   show(topic: string, records: readonly ReadRecord[]): { records: ReadRecord[]; hasSurplus: boolean } {
     if (this.#trial.fault === undefined) return { records: [...records], hasSurplus: false };
     const expected = this.baseline.contents.get(topic) ?? [];
-    const distinct = this.#trial.isExactlyOnce ? [...records] : hideRepeats(records, expected);
+    // A repeat must not pass for an equal record that belongs to later input.
+    const expectedSoFar = expected.slice(0, this.baseline.steps[this.#steps.length]?.get(topic));
+    const distinct = this.#trial.isExactlyOnce ? [...records] : hideRepeats(records, expectedSoFar);
     const shown = this.#hooks.show?.(distinct, expected) ?? distinct;
     return { records: shown, hasSurplus: shown.length > expected.length };
   }
@@ -215,7 +223,16 @@ export class Run implements Stage, RunControl, ExploreRun {
     await Promise.all(this.#scripts);
     await this.#stop('stop').catch((error) => this.#fail('stuck', error));
     this.#state = 'ended';
-    const seen = { inputs: this.#inputs, trace, services, groups, commitsPromptly, durationMs, ...(await this.#readTopics()) } as const;
+    const seen = {
+      inputs: this.#inputs,
+      steps: this.#steps,
+      trace,
+      services,
+      groups,
+      commitsPromptly,
+      durationMs,
+      ...(await this.#readTopics()),
+    } as const;
     const { hasRedelivered } = trace;
     return {
       failure: this.#failure,

@@ -17,6 +17,7 @@ const seen: Baseline = {
     committedAt: 1,
   },
   contents: new Map(),
+  steps: [],
   compactedTopics: [],
   services: 'stoppable',
   groups: 1,
@@ -30,7 +31,7 @@ function search(
   resultOf: (fault: string | undefined, trial: Trial, run: number) => Partial<RunResult> | false,
   options: ExploreOptions = {},
 ) {
-  const trials = new Search(options, undefined).trials();
+  const trials = new Search(options, options.fault === undefined ? undefined : parseFault('fault', options.fault)).trials();
   const passed = { hasHappened: true, hasWaited: true, hasRestarted: false, hasRedelivered: true, hasCrashed: false, story: [], seen };
   try {
     let next = trials.next();
@@ -89,6 +90,16 @@ test('a test that begins to fail whatever happens blames no fault', () => {
     faults: [],
     message: expect.stringContaining('now fails without'),
   });
+});
+
+test('a flaky test that fails twice in a row blames no fault', () => {
+  expect(search((_fault, _trial, run) => (run === 3 || run === 4) && { failure })).toMatchObject({
+    notTried: [{ fault: 'restart:orders#1', reason: expect.stringContaining('only in some') }],
+  });
+});
+
+test('a chosen crash is not tried for a service that cannot be killed', () => {
+  expect(search(() => false, { fault: 'crash:invoices#1' })).toMatchObject({ survived: [], notTried: [{ fault: 'crash:invoices#1' }] });
 });
 
 test('faults that show the same bug are reported once', () => {

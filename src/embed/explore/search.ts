@@ -38,7 +38,7 @@ export class Search {
       `The test passes once, but fails when it runs again without faults. ${repeatAdvice}`,
     );
     const baseline = { ...second, durationMs: Math.max(first.durationMs, second.durationMs) };
-    const planned = this.#only === undefined ? this.#plan(baseline) : [this.#only];
+    const planned = this.#plan(baseline);
     this.#total = planned.length;
     for (const [done, fault] of planned.entries()) {
       const name = nameOfFault(fault);
@@ -80,18 +80,21 @@ export class Search {
 
   #plan(baseline: Baseline): PlannedFault[] {
     const skipped: readonly string[] = this.#options.skip ?? [];
-    return [...planFaults(baseline, this.#isExactlyOnce)].flatMap(([kind, faults]) => {
-      const leaveOut = (fault: string, reason: string) => {
-        this.#notTried.push({ fault, reason });
-        return [];
-      };
+    const plan = planFaults(baseline, this.#isExactlyOnce);
+    const leaveOut = (fault: string, reason: string) => {
+      this.#notTried.push({ fault, reason });
+      return [];
+    };
+    const only = this.#only;
+    if (only !== undefined) return plan.get(only.kind)!.length > 0 ? [only] : leaveOut(nameOfFault(only), 'it cannot happen in this test');
+    return [...plan].flatMap(([kind, faults]) => {
       if (skipped.includes(kind)) return leaveOut(kind, 'skipped');
       if (typeof faults === 'string') return leaveOut(kind, faults);
       return faults.flatMap((fault) => (skipped.includes(nameOfFault(fault)) ? leaveOut(nameOfFault(fault), 'skipped') : fault));
     });
   }
 
-  /** Blames the service only if it fails again with long timeouts, and then passes again without the fault. */
+  /** Blames the service only if it fails again with long timeouts, passes again without the fault, and keeps failing with it. */
   *#try(trial: Trial & { fault: PlannedFault; baseline: Baseline }): Trials<'survived' | 'failed' | { reason: string }> {
     const { fault, baseline } = trial;
     const notHappened = { reason: 'it did not happen in this run' };
@@ -113,6 +116,12 @@ export class Search {
         : 'survived';
     yield* this.#runWithoutFaults(baseline, `The test has passed without faults, but now fails without them. ${repeatAdvice}`);
     if (!full.hasHappened) return { reason: 'the test failed before the fault happened' };
+    // A flaky test fails twice in a row with one of many faults. A timeout is slow to repeat, and has already had much time.
+    for (let left = full.failure.type === 'test' && !isTimeout(full.failure.error) ? 3 : 1; left > 0; left--) {
+      const again = yield { ...trial, isQuick: true, waitsInProduce: !quick.hasWaited };
+      if (again.failure === undefined) return { reason: 'the test failed only in some of the runs with it' };
+      if (again.failure.type === 'stuck') throw this.#errorOf([...this.#bugs, bugOf(again)], 'The remaining faults were not tried.');
+    }
     if (!isKnown(bugOf(full))) this.#bugs.push(bugOf(full));
     return 'failed';
   }

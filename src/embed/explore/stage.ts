@@ -11,6 +11,8 @@ export interface Baseline {
   readonly trace: Pick<Trace, 'committedAt' | 'deliveries' | 'writes' | 'written' | 'positions' | 'reactionMs'>;
   /** The keys and values in each topic at the end. */
   readonly contents: ReadonlyMap<string, readonly string[]>;
+  /** The number of records that the services had written to each topic, at each call of `produce`. */
+  readonly steps: readonly ReadonlyMap<string, number>[];
   readonly compactedTopics: readonly string[];
   readonly services: 'none' | 'stoppable' | 'killable';
   /** The number of groups that consume at the end. */
