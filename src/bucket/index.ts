@@ -2,7 +2,6 @@
 export { deleteAnnouncement, readAnnouncement, writeAnnouncement } from './announcement.ts';
 export { Bucket, type BucketAccess, returnDamage } from './bucket.ts';
 export { Catalog, extentIndexOf, findHole, partitionKey, type StoredLog } from './catalog.ts';
-export { emptyClaimBase, renewClaim, writeClaim } from './claim.ts';
 export { copyBackup } from './copy.ts';
 export { BucketError, DamagedBackupError, TieredReadError } from './errors.ts';
 export type { EntryHead, Extent, PointReference } from './format.ts';
@@ -40,6 +39,7 @@ export type {
   Ownership,
   UploadedRange,
 } from './source.ts';
+export { emptyClaimBase, renewClaim, writeClaim } from './successor-lease.ts';
 export { TieredReader } from './tiered-reader.ts';
 export { findTieredTopics, type PlannedStart, planTieredStarts, reachesLocalLog, type TieringRound } from './tiering.ts';
 export { findIncarnations, type TopicIncarnation } from './topic-history.ts';

@@ -3,9 +3,9 @@ import { MemoryObjectStore, SimulatedWorld, silentLogger, sleep } from '#platfor
 import { batchesIn, buildRecordBatch } from '#protocol';
 import { Bucket } from './bucket.ts';
 import { Catalog } from './catalog.ts';
-import { emptyClaimBase } from './claim.ts';
 import { EntryWriter } from './entry-writer.ts';
 import { appendBatches, emptyLog } from './log-upload.ts';
+import { emptyClaimBase } from './successor-lease.ts';
 import { TieredReader } from './tiered-reader.ts';
 
 const topicId = 'b3JkZXJzLW9yZGVycy1vcg';

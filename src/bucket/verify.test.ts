@@ -6,7 +6,6 @@ import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { offsetCommitKey, offsetCommitValue } from '#protocol/stored/offsets.ts';
 import { Bucket } from './bucket.ts';
 import { Catalog } from './catalog.ts';
-import { emptyClaimBase } from './claim.ts';
 import { EntryWriter } from './entry-writer.ts';
 import { appendBatches, emptyLog } from './log-upload.ts';
 import { mergeRuns } from './merging.ts';
@@ -14,6 +13,7 @@ import { encodeSnapshot, metadataPartition } from './metadata-log.ts';
 import { numberedName, numberOf } from './names.ts';
 import { readOverview } from './overview.ts';
 import { RestoreSource } from './restore-source.ts';
+import { emptyClaimBase } from './successor-lease.ts';
 import { Verification, type VerifyOptions } from './verify.ts';
 
 const orders = { topicId: 'AAAAAAAAAAAAAAAAAAAACg', topic: 'orders', partition: 0 };

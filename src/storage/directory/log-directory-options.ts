@@ -1,7 +1,7 @@
 import type { Platform } from '#platform';
 import type { DecompressionAccount } from '#protocol';
 import type { CleanerSettings } from '../cleaner/log-cleaner.ts';
-import type { SegmentCheckOptions } from '../cleaner/segment-check.ts';
+import type { SegmentCheckOptions } from '../cleaner/scrubber.ts';
 import type { LogConfig } from '../format/log-config.ts';
 
 export interface LogDirectoryOptions {

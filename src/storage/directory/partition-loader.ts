@@ -12,9 +12,9 @@ import type { Finding } from '../recovery/findings.ts';
 import { inspectDeletedSegments, inspectMissingTopicId, type PartitionFiles, unreadableLog } from '../recovery/inspect-files.ts';
 import type { JournalContent } from '../recovery/inspect-journal.ts';
 import type { Ending } from '../recovery/last-run.ts';
+import type { Owner } from '../recovery/quarantine.ts';
 import { type RecoveredLog, recoverLog } from '../recovery/recover-log.ts';
 import type { Repairs } from '../recovery/repairs.ts';
-import type { Owner } from '../recovery/set-aside.ts';
 import type { DirectoryCheckpoints } from './directory-checkpoints.ts';
 
 /**

@@ -3,7 +3,7 @@ import type { DecompressionAccount } from '#protocol';
 import type { Flusher } from '../durability/flusher.ts';
 import type { ReadAhead } from '../read/read-ahead.ts';
 import type { TailCache } from '../read/tail-cache.ts';
-import type { SetAside } from '../recovery/set-aside.ts';
+import type { SetAside } from '../recovery/quarantine.ts';
 import type { SegmentsHost } from '../segment/segments.ts';
 import type { RetentionClock } from './retention-clock.ts';
 

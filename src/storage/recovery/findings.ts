@@ -2,7 +2,7 @@
  * Recovery is this table. The `inspect` functions only read files and return findings. `Repairs` carries out the findings, and is the only
  * code in recovery that removes or shortens files with records. docs/internals/storage.md shows the same rows.
  */
-import type { ByteRange } from './set-aside.ts';
+import type { ByteRange } from './quarantine.ts';
 
 export interface Row {
   readonly found: string;

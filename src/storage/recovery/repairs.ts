@@ -3,7 +3,7 @@ import { CorruptLogError, fsync } from '../format/errors.ts';
 import { partitionDirectoryName } from '../format/file-names.ts';
 import { type Finding, findingRows } from './findings.ts';
 import type { LastRun } from './last-run.ts';
-import { type ByteRange, journalOwner, type Owner, type SetAside } from './set-aside.ts';
+import { type ByteRange, journalOwner, type Owner, type SetAside } from './quarantine.ts';
 
 const comparedAtOnce = 1024 * 1024;
 

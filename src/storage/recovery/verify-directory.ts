@@ -10,7 +10,7 @@ import { inspectInterruptedChanges, inspectMissingTopicId, type PartitionFiles, 
 import { inspectJournal } from './inspect-journal.ts';
 import { inspectLog } from './inspect-log.ts';
 import { LastRun } from './last-run.ts';
-import { listSetAside, type SetAsideItem } from './set-aside.ts';
+import { listSetAside, type SetAsideItem } from './quarantine.ts';
 
 const indexCacheBytes = 1024 * 1024;
 
