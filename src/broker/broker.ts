@@ -422,7 +422,7 @@ export class Broker {
     logDirectory.startHousekeeping({
       retentionCheckMs: settings.retentionCheckMs,
       cleaner: () => readCleanerSettings(configs, this.#loader.image, settings.memory),
-      segmentCheck: { intervalMs: settings.segmentCheckMs },
+      scrubber: { intervalMs: settings.scrubIntervalMs },
     });
     void this.#membership.whenRunning().then(() => {
       // packaging/load-program.ts then saves the compiled code of this program.

@@ -15,7 +15,7 @@ export interface StartupSettings {
   readonly snapshotEveryBytes: number;
   readonly snapshotEveryMs: number;
   readonly retentionCheckMs: number;
-  readonly segmentCheckMs: number;
+  readonly scrubIntervalMs: number;
   readonly heartbeatIntervalMs: number;
   readonly sessionTimeoutMs: number;
   readonly fetchSessionSlots: number;
@@ -51,7 +51,7 @@ export function readStartupSettings(configs: EffectiveConfigs, memoryBytes: numb
     snapshotEveryBytes: read('metadata.log.max.record.bytes.between.snapshots'),
     snapshotEveryMs: read('metadata.log.max.snapshot.interval.ms'),
     retentionCheckMs: read('log.retention.check.interval.ms'),
-    segmentCheckMs: read('log.segment.check.interval.ms'),
+    scrubIntervalMs: read('log.segment.check.interval.ms'),
     heartbeatIntervalMs: read('broker.heartbeat.interval.ms'),
     sessionTimeoutMs: read('broker.session.timeout.ms'),
     fetchSessionSlots: read('max.incremental.fetch.session.cache.slots'),

@@ -22,7 +22,7 @@ test('a follower that finds a flipped bit in a rolled log segment repairs it fro
   file.write([Buffer.from([original[200]! ^ 1])], 200);
   file.close();
 
-  await expect.poll(() => cluster.brokers[follower]!.telemetry.services.logDirectory.segmentCheck.corruptSegments).toBe(1);
+  await expect.poll(() => cluster.brokers[follower]!.telemetry.services.logDirectory.scrubber.corruptSegments).toBe(1);
   await expect.poll(() => disk.stat(segment) && disk.readFile(segment).equals(original)).toBe(true);
   await expect.poll(() => cluster.brokers[0]!.cluster.metadata.topics.byName('orders')!.partitions[0]!.isr.length).toBe(3);
 });

@@ -79,8 +79,8 @@ async function collectLogMetrics(scrape: ScrapeContext): Promise<void> {
   samples.set(offlineDirectoryCount, isOffline ? 1 : 0);
   samples.addHistogram(fsyncDuration, logDirectory.syncTimes);
   samples.set(indexMemory, logDirectory.indexMemoryBytes);
-  samples.set(checkedSegmentBytes, logDirectory.segmentCheck.checkedBytes);
-  samples.set(corruptSegmentCount, logDirectory.segmentCheck.corruptSegments);
+  samples.set(checkedSegmentBytes, logDirectory.scrubber.checkedBytes);
+  samples.set(corruptSegmentCount, logDirectory.scrubber.corruptSegments);
   samples.set(setAsideTotal, logDirectory.setAside.addedBytes);
   samples.set(
     setAsideSize,

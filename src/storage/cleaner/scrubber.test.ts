@@ -3,14 +3,14 @@ import { batchOf, createLog, readBatches, startWorld } from '../testing.ts';
 
 const file = '/data/orders-0/00000000000000000000.log';
 
-/** Creates a log of three segments, corrupts the first one, and runs the segment check. */
+/** Creates a log of three segments, corrupts the first one, and runs the scrubber. */
 async function checkCorruptLog(at: number) {
   const world = startWorld();
   const { directory, log } = await createLog(world, { segmentBytes: 200 });
   for (const text of ['a', 'b', 'c']) log.append(batchOf([text.repeat(100)]), { leaderEpoch: 0, origin: 'client' });
   await log.flush();
   world.disk.flipBit(file, at);
-  directory.startHousekeeping({ segmentCheck: { intervalMs: 1000 } });
+  directory.startHousekeeping({ scrubber: { intervalMs: 1000 } });
   for (let i = 0; i < 10; i++) await world.clock.advance(100);
   return { directory, log };
 }
@@ -24,20 +24,20 @@ test.each([
 
   expect(log.segments.damagedRanges).toMatchObject([{ startOffset: 0n, endOffset: 1n, fault: expect.stringContaining(file) }]);
   expect((await readBatches(log, 1n, 1000, 3n)).length).toBeGreaterThan(0);
-  expect(directory.segmentCheck.corruptSegments).toBe(1);
+  expect(directory.scrubber.corruptSegments).toBe(1);
 });
 
-test('the segment check reads each intact segment once per interval', async () => {
+test('the scrubber reads each intact segment once per interval', async () => {
   const world = startWorld();
   const { directory, log } = await createLog(world, { segmentBytes: 200 });
   for (const text of ['a', 'b', 'c']) log.append(batchOf([text.repeat(100)]), { leaderEpoch: 0, origin: 'client' });
   await log.flush();
   const closedBytes = (log.segments.size / 3) * 2;
-  directory.startHousekeeping({ segmentCheck: { intervalMs: 1000 } });
+  directory.startHousekeeping({ scrubber: { intervalMs: 1000 } });
 
   await world.clock.advance(1000);
-  expect(directory.segmentCheck.checkedBytes).toBe(closedBytes);
+  expect(directory.scrubber.checkedBytes).toBe(closedBytes);
   await world.clock.advance(1000);
-  expect(directory.segmentCheck.checkedBytes).toBe(2 * closedBytes);
+  expect(directory.scrubber.checkedBytes).toBe(2 * closedBytes);
   expect(log.failure).toBeUndefined();
 });

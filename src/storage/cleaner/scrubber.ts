@@ -6,7 +6,7 @@ import type { Segment } from '../segment/segment.ts';
 import { createIoQuota, walkSegment } from './segment-walk.ts';
 
 const ioBufferBytes = 256 * 1024;
-/** Maximum read rate of the check. Checking one terabyte at this rate takes three days. */
+/** Maximum read rate of the scrubber. Checking one terabyte at this rate takes three days. */
 const maxBytesPerSecond = 4 * 1024 * 1024;
 /**
  * Maximum time between the start of the broker and the start of the first check. Without this limit, the segments of a broker that restarts
@@ -14,13 +14,13 @@ const maxBytesPerSecond = 4 * 1024 * 1024;
  */
 const maxFirstDelayMs = 3_600_000;
 
-export interface SegmentCheckOptions {
+export interface ScrubberOptions {
   /** Pause between two checks of all segments; 0 disables the checks. */
   readonly intervalMs: number;
 }
 
 /** Reads all inactive segments in the background, to find damage that clients rarely fetch while other copies are still intact. */
-export class SegmentCheck {
+export class Scrubber {
   /** Number of corrupt segments that were found since the broker started. */
   corruptSegments = 0;
   /** Number of bytes that were checked since the broker started. */
@@ -38,7 +38,7 @@ export class SegmentCheck {
   }
 
   /** Checks segments until {@link stop}. */
-  async run(options: SegmentCheckOptions): Promise<void> {
+  async run(options: ScrubberOptions): Promise<void> {
     if (options.intervalMs === 0) return;
     const { signal } = this.#stop;
     await sleep(this.#clock, Math.min(options.intervalMs, maxFirstDelayMs), signal);

@@ -1,7 +1,7 @@
 import type { Platform } from '#platform';
 import type { DecompressionAccount } from '#protocol';
 import type { CleanerSettings } from '../cleaner/log-cleaner.ts';
-import type { SegmentCheckOptions } from '../cleaner/scrubber.ts';
+import type { ScrubberOptions } from '../cleaner/scrubber.ts';
 import type { LogConfig } from '../format/log-config.ts';
 
 export interface LogDirectoryOptions {
@@ -54,5 +54,5 @@ export interface HousekeepingOptions {
   /** Returns the settings of the log cleaner. Called before each compaction. Default: no compaction. */
   cleaner?: () => CleanerSettings;
   /** Settings of the background task that searches inactive segments for corruption. Default: no check. */
-  segmentCheck?: SegmentCheckOptions;
+  scrubber?: ScrubberOptions;
 }

@@ -17,7 +17,7 @@ import {
 } from '#platform';
 import { KafkaError } from '#protocol';
 import { type CleanerSettings, LogCleaner } from '../cleaner/log-cleaner.ts';
-import { SegmentCheck } from '../cleaner/scrubber.ts';
+import { Scrubber } from '../cleaner/scrubber.ts';
 import { BackgroundWrites } from '../disk/background-writes.ts';
 import { DelayedRemovals } from '../disk/delayed-removals.ts';
 import { DirectoryHealth } from '../disk/directory-health.ts';
@@ -101,7 +101,7 @@ export class LogDirectory {
   readonly deletedTopics = new BoundedMap<string, true>(10_000);
   readonly monitor: DiskMonitor;
   readonly retentionClock: RetentionClock;
-  readonly segmentCheck: SegmentCheck;
+  readonly scrubber: Scrubber;
   readonly damagedLogs: DamagedLogs;
   readonly setAside: SetAside;
   readonly nameRules: NameRules;
@@ -240,7 +240,7 @@ export class LogDirectory {
     };
     this.#cleaner = new LogCleaner(this.#host, () => [...this.#usedLogs]);
     this.damagedLogs = new DamagedLogs(this.#host, this.#cleaner, damagedLogs);
-    this.segmentCheck = new SegmentCheck({ clock, logger: this.#logger, logs: () => [...this.#usedLogs] });
+    this.scrubber = new Scrubber({ clock, logger: this.#logger, logs: () => [...this.#usedLogs] });
   }
 
   /**
@@ -495,9 +495,9 @@ export class LogDirectory {
   }
 
   /** Starts the periodic tasks: retention, rolling old segments, checkpoints, compaction, and monitoring the disk. */
-  startHousekeeping({ retentionCheckMs = 300_000, checkpointMs = 1000, cleaner, segmentCheck }: HousekeepingOptions = {}): void {
+  startHousekeeping({ retentionCheckMs = 300_000, checkpointMs = 1000, cleaner, scrubber }: HousekeepingOptions = {}): void {
     if (cleaner) void this.#cleaner.run(cleaner);
-    if (segmentCheck) void this.segmentCheck.run(segmentCheck);
+    if (scrubber) void this.scrubber.run(scrubber);
     const { clock } = this.#host;
     // DirectoryHealth reports disk errors, so they are logged here only at level debug.
     const inBackground = (work: Promise<void>, what: string) => background(work, this.#logger, what, 'debug');
@@ -809,7 +809,7 @@ export class LogDirectory {
 
   #stopTimers(): void {
     for (const timer of this.#timers.splice(0)) timer.cancel();
-    this.segmentCheck.stop();
+    this.scrubber.stop();
     void this.#removals.stop();
   }
 }
