@@ -2,7 +2,8 @@
  * Answers "can this log be trusted?" for one replica, without I/O. A disk that was restored from a snapshot lacks records without a trace, and
  * only a comparison with another replica shows that.
  *
- * Invariant: a leader is `verified` or `on probation`, and only a leader is `on probation`. So no log overrules a follower unchecked (C1).
+ * Invariant: a leader's state is `verified` or `unverified leader`, and no follower's is `unverified leader`. So no log overrules a follower
+ * unchecked (C1).
  */
 import assert from 'node:assert/strict';
 import type { LogPosition } from '#metadata';
@@ -14,7 +15,7 @@ type State =
   /** The log may lack committed records. */
   | { readonly name: 'unverified'; readonly followsSinceEpoch: number }
   /** The log was elected while unverified. Until it commits a new record, it steps down for a follower with a more recent log. */
-  | { readonly name: 'on probation'; readonly followsSinceEpoch: number; readonly electedAt: LogPosition }
+  | { readonly name: 'unverified leader'; readonly followsSinceEpoch: number; readonly electedAt: LogPosition }
   /** The log has matched another one, and has stayed in sync since. */
   | { readonly name: 'verified' };
 
@@ -43,18 +44,18 @@ export class LogTrust {
   /** The position that a follower's log must exceed to take over; undefined if a log with this last epoch proves no loss. */
   positionToBeat(lastFetchedEpoch: number): LogPosition | undefined {
     const state = this.#state;
-    return state.name === 'on probation' && lastFetchedEpoch < state.followsSinceEpoch ? state.electedAt : undefined;
+    return state.name === 'unverified leader' && lastFetchedEpoch < state.followsSinceEpoch ? state.electedAt : undefined;
   }
 
   /** @param electedAt where the log ends */
   startLeading(electedAt: LogPosition): void {
     this.#isLeader = true;
-    this.#enter(this.#state === verified ? verified : { name: 'on probation', followsSinceEpoch: this.#followsSinceEpoch, electedAt });
+    this.#enter(this.#state === verified ? verified : { name: 'unverified leader', followsSinceEpoch: this.#followsSinceEpoch, electedAt });
   }
 
-  /** Ends the probation when the ISR has accepted a record after the election. */
+  /** Verifies an unverified leader when the ISR has accepted a record after the election. */
   noteCommit(highWatermark: bigint): void {
-    if (this.#state.name === 'on probation' && highWatermark > this.#state.electedAt.logEndOffset) this.#enter(verified);
+    if (this.#state.name === 'unverified leader' && highWatermark > this.#state.electedAt.logEndOffset) this.#enter(verified);
   }
 
   stopLeading(leaderEpoch: number, acknowledgedEndOffset: bigint): void {
@@ -89,7 +90,7 @@ export class LogTrust {
   }
 
   #enter(state: State): void {
-    assert(state === verified || this.#isLeader === (state.name === 'on probation'), 'only an unverified leader is on probation (C1)');
+    assert(state === verified || this.#isLeader === (state.name === 'unverified leader'), 'the state does not match the role (C1)');
     this.#state = state;
   }
 }

@@ -166,7 +166,7 @@ export class Partition {
     return maxOffset(this.highWatermark, maxOffset(startOffset, acknowledgedOffset));
   }
 
-  /** For a leader: no record from this offset on is committed. On probation, its high watermark is only a hint. */
+  /** For a leader: no record from this offset on is committed. The high watermark of an unverified leader is only a hint. */
   get maxCommittedOffset(): bigint {
     return this.#trust.state === 'verified' ? this.highWatermark : this.log.logEndOffset;
   }
@@ -463,7 +463,7 @@ export class Partition {
       );
     const { fetchOffset, lastFetchedEpoch } = fetch;
     this.#trust.noteCommit(this.highWatermark);
-    if (this.#trust.state === 'on probation') this.#compareLogs(fetch);
+    if (this.#trust.state === 'unverified leader') this.#compareLogs(fetch);
     if (fetchOffset < this.log.logStartOffset || fetchOffset > this.log.logEndOffset) return;
     if (this.#tier?.isMovedFor(fetchOffset, lastFetchedEpoch)) return;
     if (findDivergingEpoch(this, lastFetchedEpoch, fetchOffset) !== undefined) return;
@@ -739,8 +739,9 @@ export class Partition {
     if (this.highWatermark === log.logEndOffset) return;
     const offset = this.#leader?.committedOffset(this.log, this.#now());
     if (offset === undefined || offset <= this.highWatermark || this.#host.highWatermarks?.defers(this)) return;
-    // The first new commit ends a probation, so every running follower must have had its chance to show a longer log (C1).
-    if (this.#trust.state === 'on probation' && offset > this.#leader!.startOffset && this.#leader!.awaitsFirstFetch(this.#now())) return;
+    // The first new commit verifies the leader, so every running follower must have had its chance to show a longer log (C1).
+    if (this.#trust.state === 'unverified leader' && offset > this.#leader!.startOffset && this.#leader!.awaitsFirstFetch(this.#now()))
+      return;
     log.highWatermark = offset;
     // Ask again, because the broker may have been paused since the append.
     const readOnly = this.hasWaitingProducers ? this.acknowledgementRefusal : undefined;
