@@ -2,7 +2,7 @@ import { BucketProof } from '#broker/bucket/bucket-proof.ts';
 import { LeaseKeeper } from '#broker/bucket/lease-keeper.ts';
 import { Bucket, Catalog, OwnerLease, type OwnerState, SuccessorWait, takeOverDelayMs } from '#bucket';
 import type { Entry } from '#bucket/format.ts';
-import { claimantId, Silence } from '#bucket/ownership.ts';
+import { Silence, successorId } from '#bucket/ownership.ts';
 import { type Mutant, replaceGetter, replaceMethod } from './mutant.ts';
 
 /** Makes an owner in this state acknowledge records. */
@@ -37,7 +37,7 @@ export const redeployMutants: Readonly<Record<string, Mutant>> = {
         'writeEntry',
         (write) =>
           async function (this: Bucket, entry: Entry, folder: unknown) {
-            return (entry.writer.clusterId === claimantId && entry.sequence > 1) || write.call(this, entry, folder);
+            return (entry.writer.clusterId === successorId && entry.sequence > 1) || write.call(this, entry, folder);
           },
       );
     },

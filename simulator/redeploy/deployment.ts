@@ -29,7 +29,7 @@ export class Deployment {
   /** Undefined if the cluster has started empty. */
   restoredPoint: RestorePoint | undefined;
   /** The time of the simulation at which the successor has begun to restore. */
-  claimedAtMs: number | undefined;
+  leasedAtMs: number | undefined;
   successor: Deployment | undefined;
   /** Why the last start on a host has failed. */
   readonly #refusals = new Map<string, string>();
@@ -96,7 +96,7 @@ export class Deployment {
       check() {},
       onWait: (reason) => (this.obstacle = reason),
       restore: async (options) => {
-        this.claimedAtMs ??= world.nowMs;
+        this.leasedAtMs ??= world.nowMs;
         this.restoredPoint = (await restoreDirectories({ ...options, platform, targets, count: targets.length })).point;
       },
     });

@@ -221,7 +221,7 @@ export class RedeployRun {
     endOutage();
     this.#world.after(headStartMs, cutOff(this.#access.server, old.deployment.hosts));
     await this.#sleep(announcementMs);
-    if (next.deployment.claimedAtMs !== undefined)
+    if (next.deployment.leasedAtMs !== undefined)
       throw new Violation('B16', 'a successor has displaced an owner that could not write either, or was not silent');
     await this.#waitUntilWritable('after an outage beside a successor');
     if (stops === 'owner') {
@@ -257,7 +257,7 @@ export class RedeployRun {
     await this.#waitUntil('B17', () => 'an owner does not notice that it is displaced', isDisplaced);
     client.stop();
     await this.#sleep(500);
-    if (old.acknowledgedAtMs > next.deployment.claimedAtMs!) {
+    if (old.acknowledgedAtMs > next.deployment.leasedAtMs!) {
       if (absence !== 'cut-before-announcement')
         throw new Violation('B17', `an owner has acknowledged a record after the take-over (${absence})`);
       this.#noteOutcome('cutOff');

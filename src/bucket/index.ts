@@ -39,7 +39,7 @@ export type {
   Ownership,
   UploadedRange,
 } from './source.ts';
-export { emptyClaimBase, renewClaim, writeClaim } from './successor-lease.ts';
+export { emptyLeaseBase, renewSuccessorLease, writeSuccessorLease } from './successor-lease.ts';
 export { TieredReader } from './tiered-reader.ts';
 export { findTieredTopics, type PlannedStart, planTieredStarts, reachesLocalLog, type TieringRound } from './tiering.ts';
 export { findIncarnations, type TopicIncarnation } from './topic-history.ts';

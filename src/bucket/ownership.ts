@@ -21,8 +21,8 @@ const checkTimeoutMs = 5000;
 const never = Number.NEGATIVE_INFINITY;
 const maxTokens = 20;
 
-/** A claim has this in place of a cluster id, because its cluster does not exist yet. */
-export const claimantId = 'restore';
+/** A successor lease has this in place of a cluster id, because its cluster does not exist yet. */
+export const successorId = 'restore';
 
 /** The prefix is not available yet, but will be without an operator. */
 export class OwnerAliveError extends BucketError {}
@@ -44,11 +44,11 @@ export function takeOverToken({ writer, sequence }: Pick<EntryHead, 'writer' | '
 
 /** Names the writer of an entry in a sentence. */
 export function describeWriter({ writer }: EntryHead, ownClusterId?: string): string {
-  if (writer.clusterId === claimantId) return 'a broker that restores it';
+  if (writer.clusterId === successorId) return 'a broker that restores it';
   return writer.clusterId === ownClusterId ? 'another copy of this cluster' : `cluster ${writer.clusterId}`;
 }
 
-/** Whether a stranger has written to the prefix of a cluster after the last entry that the cluster has written or continued. */
+/** Whether a foreign writer has written to the prefix of a cluster after the last entry that the cluster has written or continued. */
 export function isTakenOver(known: Ownership | undefined, head: EntryHead): boolean {
   return known?.prefixId === head.prefixId && head.sequence > known.sequence && !known.tokens.includes(head.writerToken);
 }
@@ -331,7 +331,7 @@ export class Tenure {
   async #isOwnEntry({ writer, writerToken }: EntryHead, known: Ownership | undefined): Promise<boolean> {
     const source = this.#source;
     const hasToken = known?.tokens.includes(writerToken) === true;
-    if (writer.clusterId === claimantId) return hasToken;
+    if (writer.clusterId === successorId) return hasToken;
     if (writer.clusterId !== source.clusterId || writer.metadataOffset > source.image().offset) return false;
     const batch = await source.findMetadataBatch(writer.metadataOffset);
     // A snapshot has replaced the batch. A copy that was locked out must not displace its original after that.

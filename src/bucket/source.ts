@@ -16,7 +16,7 @@ export interface Ownership {
   readonly backedUpAtMs?: number | undefined;
   /** Whether a successor has announced itself. */
   readonly isContested?: boolean | undefined;
-  /** Set in a claim: the logs of the cluster start as copies of this restore point. */
+  /** Set in a successor lease: the logs of the cluster start as copies of this restore point. */
   readonly restoredPoint?: number | undefined;
 }
 

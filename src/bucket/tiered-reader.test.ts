@@ -5,7 +5,7 @@ import { Bucket } from './bucket.ts';
 import { Catalog } from './catalog.ts';
 import { EntryWriter } from './entry-writer.ts';
 import { appendBatches, emptyLog } from './log-upload.ts';
-import { emptyClaimBase } from './successor-lease.ts';
+import { emptyLeaseBase } from './successor-lease.ts';
 import { TieredReader } from './tiered-reader.ts';
 
 const topicId = 'b3JkZXJzLW9yZGVycy1vcg';
@@ -42,7 +42,7 @@ async function setUp(extents: readonly ExtentInput[], { valueBytes = 1, cacheByt
   const writer = { clusterId: 'c', controllerEpoch: 1, metadataOffset: 0n, metadataEpoch: 1, metadataTimeMs: 0 };
   await world.finish(
     entry.commit(
-      { ...emptyClaimBase('prefix', 1000), writerToken: '', isReleased: false, writer, timeMs: 0, retentionMs: 1000, retentionNowMs: 0 },
+      { ...emptyLeaseBase('prefix', 1000), writerToken: '', isReleased: false, writer, timeMs: 0, retentionMs: 1000, retentionNowMs: 0 },
       [],
     ),
   );

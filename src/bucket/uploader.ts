@@ -11,7 +11,7 @@ import { uploadedRangeOf } from './log-upload.ts';
 import { bytesOf, mergeRuns, planMerges, type Run } from './merging.ts';
 import { metadataPartition } from './metadata-log.ts';
 import { folders, numberedName } from './names.ts';
-import { claimantId, leaseMsOf, OwnerAliveError, Tenure, takeOverToken } from './ownership.ts';
+import { leaseMsOf, OwnerAliveError, successorId, Tenure, takeOverToken } from './ownership.ts';
 import type { BackupSource, Cut } from './source.ts';
 import { type Needed, sweep } from './sweep.ts';
 import { repairTieredLog } from './tiered-repair.ts';
@@ -255,7 +255,7 @@ export class Uploader {
   async #readRestoredRanges({ head }: Catalog): Promise<readonly LogRange[]> {
     const { bucket, source } = this.#options;
     const { restoredPoint, tokens = [] } = source.ownership() ?? {};
-    if (restoredPoint === undefined || head?.writer.clusterId !== claimantId || !tokens.includes(head.writerToken)) return [];
+    if (restoredPoint === undefined || head?.writer.clusterId !== successorId || !tokens.includes(head.writerToken)) return [];
     const entry = await bucket.readEntry(restoredPoint).catch(returnDamage);
     return entry instanceof BucketError ? [] : entry.ranges;
   }

@@ -13,7 +13,7 @@ import { encodeSnapshot, metadataPartition } from './metadata-log.ts';
 import { numberedName, numberOf } from './names.ts';
 import { readOverview } from './overview.ts';
 import { RestoreSource } from './restore-source.ts';
-import { emptyClaimBase } from './successor-lease.ts';
+import { emptyLeaseBase } from './successor-lease.ts';
 import { Verification, type VerifyOptions } from './verify.ts';
 
 const orders = { topicId: 'AAAAAAAAAAAAAAAAAAAACg', topic: 'orders', partition: 0 };
@@ -57,7 +57,7 @@ class TestBackup {
     const writer = { clusterId: 'c', controllerEpoch: 1, metadataOffset: 0n, metadataEpoch: 1, metadataTimeMs: 0 };
     await this.entry.commit(
       {
-        ...emptyClaimBase('prefix', 1000),
+        ...emptyLeaseBase('prefix', 1000),
         writerToken: '',
         isReleased: false,
         writer,

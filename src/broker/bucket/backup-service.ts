@@ -35,7 +35,7 @@ import { ClusterSource, type ClusterSourceOptions } from './cluster-source.ts';
 import { CutParticipant } from './cut-participant.ts';
 import { LastUpload } from './last-upload.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
-import { ownershipRecords, readOwnership, type StoredClaim } from './stored-ownership.ts';
+import { ownershipRecords, readOwnership, type StoredLease } from './stored-ownership.ts';
 import { createTieredStorage, TieredStarts } from './tiering.ts';
 
 /** The configs that decide which records a topic keeps. */
@@ -48,7 +48,7 @@ const retentionConfigs = [
   'max.compaction.lag.ms',
 ];
 
-/** A broker that is stopped during its start may get this much time, to release the prefix that it has claimed. */
+/** A broker that is stopped during its start may get this much time, to release the prefix that it has leased. */
 const startGraceMs = 1000;
 
 /** The bucket of a broker. */
@@ -67,7 +67,7 @@ export interface BackupServiceOptions
   /** Undefined without `--bucket`. */
   readonly bucket: BucketOptions | undefined;
   readonly raft: Pick<Raft, 'clusterId' | 'leader' | 'voters' | 'findBatch'>;
-  readonly claim: StoredClaim | undefined;
+  readonly storedLease: StoredLease | undefined;
   /** Whether the clients of this broker need TLS, a login or ACLs. */
   readonly isSecure: boolean;
   /** Whether the metadata has the registration of this run, and so everything from before it. */
@@ -208,9 +208,9 @@ export class BackupService {
   }
 
   #ownership(): Ownership | undefined {
-    const { image, claim, raft } = this.#options;
-    const isOwnClaim = claim !== undefined && (claim.clusterId ?? raft.clusterId) === raft.clusterId;
-    return readOwnership(image()) ?? (isOwnClaim ? claim.ownership : undefined);
+    const { image, storedLease, raft } = this.#options;
+    const isOwnLease = storedLease !== undefined && (storedLease.clusterId ?? raft.clusterId) === raft.clusterId;
+    return readOwnership(image()) ?? (isOwnLease ? storedLease.ownership : undefined);
   }
 
   /** The entry from before the start shows a successor before the first write, and a wrong bucket before the first read. */

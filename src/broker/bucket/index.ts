@@ -6,7 +6,7 @@ import type { Membership } from '../membership/membership.ts';
 import { handler } from '../requests/handler.ts';
 import type { Uses } from '../services.ts';
 import { BackupService, type BackupServiceOptions } from './backup-service.ts';
-import { readClaim } from './stored-ownership.ts';
+import { readStoredLease } from './stored-ownership.ts';
 
 const handleTakeBackupCut = handler(
   takeBackupCut,
@@ -49,7 +49,7 @@ export function createBackup(
     logDirectory,
     raft,
     bucket,
-    claim: bucket && readClaim(platform.disk, config.directory),
+    storedLease: bucket && readStoredLease(platform.disk, config.directory),
     isSecure: configs.hasAuthorizer || servers.some(({ listener }) => listener.protocol !== 'PLAINTEXT'),
     isRegistered: () => membership.isRegisteredIn(dependencies.image()),
     whenRunning: () => membership.whenRunning(),

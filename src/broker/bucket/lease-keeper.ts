@@ -128,12 +128,12 @@ export class LeaseKeeper {
     const { bucket } = this.#options;
     const known = this.#known;
     try {
-      // Read the announcement first, because a successor deletes it after its claim.
+      // Read the announcement first, because a successor deletes it after it takes the lease.
       const announcement = known && (await readAnnouncement(bucket, known.prefixId));
       const head = known && readsHead ? await bucket.readHead() : undefined;
-      // Only the uploader declares a displacement. With old metadata, the entry of a new controller looks like that of a stranger.
-      const stranger = head !== undefined && isTakenOver(known, head) && isTakenOver(this.#known, head) ? head.writerToken : undefined;
-      this.#lease.finishCheck(this.#now(), startedAt, stranger ?? announcement);
+      // Only the uploader declares a displacement. With old metadata, the entry of a new controller looks like that of a foreign writer.
+      const foreignWriter = head !== undefined && isTakenOver(known, head) && isTakenOver(this.#known, head) ? head.writerToken : undefined;
+      this.#lease.finishCheck(this.#now(), startedAt, foreignWriter ?? announcement);
     } catch (error) {
       this.#lease.failCheck(startedAt);
       if (!(error instanceof ObjectStoreError || error instanceof BucketError)) throw error;

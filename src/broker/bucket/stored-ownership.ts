@@ -6,9 +6,9 @@ import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { ownFiles } from '#storage/format/own-files.ts';
 
 /** What `--restore-if-empty` leaves in a data directory. */
-export interface StoredClaim {
+export interface StoredLease {
   readonly token: string;
-  /** Undefined until the claim is written. */
+  /** Undefined until the lease entry is written. */
   readonly ownership?: Ownership;
   /** The restored cluster; undefined if the cluster starts empty. */
   readonly clusterId?: string;
@@ -23,12 +23,12 @@ export function ownershipRecords(image: MetadataImage, ownership: Ownership): Me
   return clusterConfigRecords(image, bucketOwnershipConfig, JSON.stringify(ownership));
 }
 
-export function readClaim(disk: Disk, directory: string): StoredClaim | undefined {
-  const text = readTextIfExists(disk, `${directory}/${ownFiles.bucketClaim}`);
+export function readStoredLease(disk: Disk, directory: string): StoredLease | undefined {
+  const text = readTextIfExists(disk, `${directory}/${ownFiles.successorLease}`);
   return text === undefined ? undefined : JSON.parse(text);
 }
 
-export async function saveClaim(disk: Disk, directory: string, claim: StoredClaim): Promise<void> {
+export async function saveStoredLease(disk: Disk, directory: string, lease: StoredLease): Promise<void> {
   disk.makeDirectory(directory);
-  await disk.replace(`${directory}/${ownFiles.bucketClaim}`, Buffer.from(JSON.stringify(claim)));
+  await disk.replace(`${directory}/${ownFiles.successorLease}`, Buffer.from(JSON.stringify(lease)));
 }

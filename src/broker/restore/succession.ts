@@ -4,19 +4,19 @@ import {
   type Catalog,
   deleteAnnouncement,
   describeWriter,
-  emptyClaimBase,
+  emptyLeaseBase,
   findHole,
   type PointChoice,
   RestoreSource,
-  renewClaim,
+  renewSuccessorLease,
   SuccessorWait,
   writeAnnouncement,
-  writeClaim,
+  writeSuccessorLease,
 } from '#bucket';
 import { formatDuration } from '#notation';
 import { ignoreError, ObjectStoreError, SingleFlight, sleep } from '#platform';
 import { readMetaProperties } from '#storage';
-import { readClaim, type StoredClaim, saveClaim } from '../bucket/stored-ownership.ts';
+import { readStoredLease, type StoredLease, saveStoredLease } from '../bucket/stored-ownership.ts';
 import type { RestoreOptions } from './restore-directories.ts';
 import { RestoreError } from './restore-error.ts';
 import { type RestoreTarget, readMarker } from './targets.ts';
@@ -37,7 +37,7 @@ export interface SuccessionOptions {
   readonly signal: AbortSignal;
   /** Called for each attempt that must wait. */
   onWait(reason: string): void;
-  /** Can refuse a backup, before anything is claimed or waited for. */
+  /** Can refuse a backup, before the successor waits or takes the lease. */
   check(catalog: Catalog): void;
   /** Calls `restoreDirectories` with these options. */
   restore(options: Required<Pick<RestoreOptions, 'source' | 'choice' | 'signal' | 'onPlan'>>): Promise<unknown>;
@@ -47,7 +47,7 @@ export interface SuccessionOptions {
 class TryAgainError extends Error {}
 
 /**
- * Announces a successor, and waits until the owner of the prefix has released it, or has fallen silent. Then claims the prefix, and restores
+ * Announces a successor, and waits until the owner of the prefix has released it, or has fallen silent. Then leases the prefix, and restores
  * its newest records. The brokers that start in the targets continue the backup at once.
  * @returns false if there was no backup to restore
  * @throws RestoreError, BucketError, ObjectStoreError, the errors of `restore`, the reason of the signal
@@ -55,8 +55,8 @@ class TryAgainError extends Error {}
 export async function succeedOwner(options: SuccessionOptions): Promise<boolean> {
   const { bucket, targets, signal, onWait } = options;
   const { clock, random } = bucket;
-  // An interrupted restore continues its claim.
-  const token = targets.map(({ disk, path }) => readClaim(disk, path)?.token).find(Boolean) ?? random.uuid();
+  // An interrupted restore keeps its lease.
+  const token = targets.map(({ disk, path }) => readStoredLease(disk, path)?.token).find(Boolean) ?? random.uuid();
   const wait = new SuccessorWait();
   for (let catalog: Catalog | undefined; ; await sleep(clock, pollIntervalMs, signal)) {
     signal.throwIfAborted();
@@ -65,7 +65,7 @@ export async function succeedOwner(options: SuccessionOptions): Promise<boolean>
       options.check(catalog);
       const obstacle = findDamage(catalog) ?? (await waitForOwner(bucket, catalog, token, wait));
       if (obstacle === undefined) {
-        const hasRestored = await claimAndRestore(RestoreSource.of(bucket, catalog), token, options);
+        const hasRestored = await leaseAndRestore(RestoreSource.of(bucket, catalog), token, options);
         // If this fails, the announcement expires.
         if (catalog.head !== undefined) await deleteAnnouncement(bucket, catalog.head.prefixId).catch(ignoreError);
         return hasRestored;
@@ -106,24 +106,25 @@ function isComplete(catalog: Catalog): boolean {
   return isNewer && catalog.openLogs().every((log) => findHole(log, log) === undefined);
 }
 
-async function claimAndRestore(source: RestoreSource, token: string, options: SuccessionOptions): Promise<boolean> {
+async function leaseAndRestore(source: RestoreSource, token: string, options: SuccessionOptions): Promise<boolean> {
   const { bucket, targets, idleIntervalMs } = options;
   const { head } = source.catalog;
   const choice = await choosePoint(source);
   if (choice === undefined && targets.some(readMarker))
     throw new RestoreError(`${bucket.store.location} has no backup, but a restore into ${targets[0]!.path} has begun. Check the bucket`);
   const prefixId = head?.prefixId || bucket.random.uuid();
-  const base = { ...(head ?? emptyClaimBase(prefixId, idleIntervalMs)), prefixId };
-  const save = (claim: Omit<StoredClaim, 'token'>) =>
-    Promise.all(targets.map(({ disk, path }) => saveClaim(disk, path, { token, ...claim })));
+  const base = { ...(head ?? emptyLeaseBase(prefixId, idleIntervalMs)), prefixId };
+  const save = (lease: Omit<StoredLease, 'token'>) =>
+    Promise.all(targets.map(({ disk, path }) => saveStoredLease(disk, path, { token, ...lease })));
   await save({});
-  if (!(await writeClaim(bucket, base, token))) throw new TryAgainError('another broker has just written to the bucket');
+  if (!(await writeSuccessorLease(bucket, base, token))) throw new TryAgainError('another broker has just written to the bucket');
   const ownership = { prefixId, sequence: base.sequence + 1, tokens: [token] };
   if (choice === undefined) return save({ ownership }).then(() => false);
 
   const lost = new AbortController();
   const renewal = new SingleFlight(async () => {
-    if (!(await renewClaim(bucket, token))) lost.abort(new TryAgainError('another broker has taken over the bucket during the restore'));
+    if (!(await renewSuccessorLease(bucket, token)))
+      lost.abort(new TryAgainError('another broker has taken over the bucket during the restore'));
   });
   const timer = bucket.clock.every(base.idleIntervalMs, () => void renewal.run().catch(ignoreError));
   try {
@@ -137,7 +138,8 @@ async function claimAndRestore(source: RestoreSource, token: string, options: Su
   } catch (error) {
     // The next successor need not wait. A complete restore keeps the prefix, because its broker may still start.
     const isUnfinished = targets.some((target) => readMarker(target) || !readMetaProperties(target.disk, target.path));
-    if (isUnfinished && !(error instanceof ObjectStoreError)) await renewClaim(bucket, token, { releaseTo: head! }).catch(ignoreError);
+    if (isUnfinished && !(error instanceof ObjectStoreError))
+      await renewSuccessorLease(bucket, token, { releaseTo: head! }).catch(ignoreError);
     throw error;
   } finally {
     timer.cancel();

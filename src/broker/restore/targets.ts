@@ -81,7 +81,7 @@ export async function markFinished({ disk, path }: RestoreTarget, isSecure: bool
 function listContent({ disk, path }: RestoreTarget): string[] {
   const isContent = (name: string) =>
     !['lost+found', ownFiles.security].includes(name) &&
-    !['.lock', ownFiles.unfinishedRestore, ownFiles.bucketClaim].some((start) => name.startsWith(start));
+    !['.lock', ownFiles.unfinishedRestore, ownFiles.successorLease].some((start) => name.startsWith(start));
   return (ifExists(() => disk.list(path)) ?? []).filter(isContent);
 }
 

@@ -18,7 +18,7 @@ export interface NewBrokers extends WaitingListeners {
 }
 
 /**
- * Waits until the bucket is free, claims it, and restores its backup if it has one. Meanwhile, the ports of the brokers answer health checks.
+ * Waits until the bucket is free, leases it, and restores its backup if it has one. Meanwhile, the ports of the brokers answer health checks.
  * @throws CliError if the bucket cannot be read. An empty start would hide the loss from the clients
  */
 export async function takeOverBucket(flags: BucketFlags, newBrokers: NewBrokers, platform: Platform): Promise<void> {

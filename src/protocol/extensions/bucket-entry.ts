@@ -37,7 +37,7 @@ export const bucketEntryHead = defineMessage({
     problems: array(string()),
     /** The first entry chooses it, and all others repeat it. */
     prefixId: string({ tag: 0, default: '' }),
-    /** Random for each uploader and each claim. The cluster stores it before it writes. */
+    /** Random for each uploader and each successor lease. The cluster stores it before it writes. */
     writerToken: string({ tag: 1, default: '' }),
     /** Whether the writer has stopped cleanly, so that a successor may take over at once. */
     isReleased: bool({ tag: 2, default: false }),

@@ -33,7 +33,7 @@ export const ownFiles = {
   peers: 'peers.json',
   /** Keeps the claim until the broker has followed it, so that a restart does not serve the abandoned history again. */
   clusterClaim: 'claim.json',
-  bucketClaim: 'bucket.claim',
+  successorLease: 'bucket.claim',
   /** Exists from before the first write of a restore until after the last one. */
   unfinishedRestore: 'unfinished-restore.json',
   /** The restore of a secure cluster leaves this file. A broker that finds it does not start open, unless the operator asks for that. */
