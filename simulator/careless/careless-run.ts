@@ -121,8 +121,9 @@ export class CarelessRun {
     const { readCount, acknowledgedCount } = this.workload;
     if (this.#hosts.watchControllers()) this.#note('runs in which restored voters have reused an epoch');
     if (this.#lastCopy.records.size < acknowledgedCount) this.#note('runs with records that no disk has');
-    if (readCount < this.#lastCopy.records.size) this.#note('runs with records that were set aside and reported');
-    if (readCount < this.#lastCopy.records.size && !hasSlipped) throw new Violation('C4', 'records were set aside after documented steps');
+    if (readCount < this.#lastCopy.records.size) this.#note('runs with records that were quarantined and reported');
+    if (readCount < this.#lastCopy.records.size && !hasSlipped)
+      throw new Violation('C4', 'records were quarantined after documented steps');
     if (readCount === acknowledgedCount) this.#note('runs that end with all records served');
   }
 

@@ -4,7 +4,7 @@ import { Violation } from '../violation.ts';
 import { type Acknowledged, recordPattern, topicName } from './writer.ts';
 
 /** Where a disk has a record: in the log of a partition, in a `-stray` directory, only in the journal, or in an old data directory. */
-export type Place = 'log' | 'set aside' | 'journal' | 'moved away';
+export type Place = 'log' | 'quarantine' | 'journal' | 'moved away';
 export type Copy = { readonly host: string; readonly place: Place; readonly path: string };
 export type Copies = ReadonlyMap<number, readonly Copy[]>;
 
@@ -14,7 +14,7 @@ export function describeRecord({ id, partition, offset, by }: Acknowledged): str
 
 function placeOf(path: string): Place {
   if (!path.startsWith(`${dataDirectory}/`)) return 'moved away';
-  return path.includes('-stray/') ? 'set aside' : path.includes('journal') ? 'journal' : 'log';
+  return path.includes('-stray/') ? 'quarantine' : path.includes('journal') ? 'journal' : 'log';
 }
 
 /** Checks that only the operator removes the last copy of an acknowledged record (C3). It reads the disks, and asks no broker. */
@@ -25,7 +25,7 @@ export class LastCopyChecker {
   /** The records whose last copies the operator has removed, by host. */
   readonly #removed = new Map<string, Set<number>>();
 
-  /** Files that were set aside while a log kept their records, for example for a repair. */
+  /** Files that were quarantined while a log kept their records, for example for a repair. */
   readonly spareFiles = new Set<string>();
 
   constructor(cluster: SimulatedCluster) {
@@ -66,7 +66,7 @@ export class LastCopyChecker {
     const after = this.findCopies();
     for (const [id, copies] of before) {
       if (copies.some(({ place }) => place === 'log'))
-        for (const { place, path } of copies) if (place === 'set aside') this.spareFiles.add(path);
+        for (const { place, path } of copies) if (place === 'quarantine') this.spareFiles.add(path);
       const left = after.get(id) ?? [];
       const directory = `${dataDirectory}/${topicName}-${this.records.get(id)?.partition}`;
       const isReplayed = (host: string) =>

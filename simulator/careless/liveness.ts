@@ -91,7 +91,7 @@ async function readAll({ log, highWatermark: upTo }: Partition, offsets: Map<num
 function isOutOfService(hosts: Hosts, { host, place, path }: Copy): boolean {
   const broker = hosts.cluster.broker(host);
   if (place === 'moved away' || broker === undefined || broker.status.isRetired) return true;
-  return place === 'set aside' && broker.telemetry.services.logDirectory.setAside.items.some((item) => path.startsWith(item.path));
+  return place === 'quarantine' && broker.telemetry.services.logDirectory.quarantine.items.some((item) => path.startsWith(item.path));
 }
 
 function explainHidden(record: Acknowledged, copies: readonly Copy[]): string {

@@ -108,9 +108,9 @@ export class OneHistoryChecker {
     this.#watchMetadata();
     // A replica that was moved away may never have reached the leader.
     const follows = (host: string) => hosts.cluster.broker(host)?.partitions.replica(topicName, record.partition) !== undefined;
-    const isGivenUp = ({ host, place, path }: Copy) => place === 'set aside' && follows(host) && !this.#lastCopy.spareFiles.has(path);
+    const isGivenUp = ({ host, place, path }: Copy) => place === 'quarantine' && follows(host) && !this.#lastCopy.spareFiles.has(path);
     const givenUp = this.#isMetadataRolledBack ? undefined : copies.find(isGivenUp);
-    if (givenUp !== undefined) return `${givenUp.host} had it, and has set it aside`;
+    if (givenUp !== undefined) return `${givenUp.host} had it, and has quarantined it`;
     // One broker must not be able to stop a quorum of several voters, even if they are restored.
     if (this.#isMetadataRolledBack && (hosts.cluster.broker(leader)?.raft.voters.length ?? 0) > 1) return undefined;
     // A broker without --peers knows nobody whom it could ask, and a cut link hides the others.

@@ -92,7 +92,7 @@ export const carelessMutants: Readonly<Record<string, Mutant>> = {
   },
   'truncation-erases': {
     breaks: 'a follower deletes the records above its high watermark that the leader lacks',
-    plant: () => replaceMethod(PartitionLog.prototype, 'setAside', () => async () => {}),
+    plant: () => replaceMethod(PartitionLog.prototype, 'quarantine', () => async () => {}),
   },
   'first-segment-sets-log-start': {
     breaks: 'a log without hints starts at its first segment, and the followers delete what is before it',

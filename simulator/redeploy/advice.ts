@@ -9,6 +9,6 @@ export const advice = {
 export const outcomes = {
   operator: 'runs that needed an operator',
   noDisk: 'runs with records that no disk has',
-  setAside: 'runs with records that were set aside and reported',
+  quarantined: 'runs with records that were quarantined and reported',
   cutOff: 'runs in which an owner that was cut off before the announcement acknowledged after the take-over',
 };

@@ -159,7 +159,7 @@ export class RedeployRun {
     if (lost === undefined) return;
     if (isClean)
       throw new Violation('B13', `all brokers have stopped cleanly, but their successor lacks offset ${lost.offset} of ${lost.topic}`);
-    this.#noteOutcome(ending === 'kill' ? 'noDisk' : 'setAside');
+    this.#noteOutcome(ending === 'kill' ? 'noDisk' : 'quarantined');
   }
 
   /** Starts brokers with `--restore-if-empty`. An orchestrator starts a command again that has failed. */
@@ -276,7 +276,7 @@ export class RedeployRun {
     let missing: string | undefined;
     const isServed = async () => (missing = await findUnserved(client, lost, { fromStart: false })) === undefined;
     await this.#waitUntil('C3', () => `a displaced cluster does not serve ${missing}`, isServed);
-    this.#noteOutcome('setAside');
+    this.#noteOutcome('quarantined');
   }
 
   /** Waits until earlier faults have no more effect. @returns false if they have damaged the backup for good */

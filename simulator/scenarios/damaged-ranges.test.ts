@@ -143,7 +143,7 @@ scenario(
   },
 );
 
-scenario('a corrupt log that was set aside still repairs the damage of its leader', three, async (cluster) => {
+scenario('a corrupt log that was quarantined still repairs the damage of its leader', three, async (cluster) => {
   await cluster.createTopic('orders', { replicationFactor: 2, configs: { 'min.insync.replicas': '1' } });
   await write(cluster, 'abcd');
   const follower = cluster.followersOf('orders')[0]!;
@@ -276,7 +276,7 @@ scenario('a follower that lacks a large segment copies the log from its intact l
   await cluster.waitUntilReady();
 
   const { logDirectory } = cluster.cluster.broker(follower)!.telemetry.services;
-  await cluster.waitUntil(() => logDirectory.setAside.items.length === 1 && logOn(cluster, follower)?.logEndOffset === 37n);
+  await cluster.waitUntil(() => logDirectory.quarantine.items.length === 1 && logOn(cluster, follower)?.logEndOffset === 37n);
   expect(logOn(cluster, follower).segments.size).toBe(logOn(cluster, leader).segments.size);
 });
 

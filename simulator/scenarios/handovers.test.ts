@@ -35,7 +35,7 @@ class Writer {
     this.#timer.cancel();
   }
 
-  /** Stops, and expects that the log has each acknowledged record, and that no broker has set records aside. */
+  /** Stops, and expects that the log has each acknowledged record, and that no broker has quarantined records. */
   async expectNoLoss(): Promise<Set<string>> {
     await this.#cluster.runForMs(200);
     this.stop();
@@ -48,7 +48,7 @@ class Writer {
     const stored = new Set((await this.#cluster.readAll('orders')).records.map(({ value }) => value));
     const lost = this.acknowledged.filter((value) => !stored.has(value));
     expect(lost, 'P17: lost records').toEqual([]);
-    expect(this.#cluster.cluster.running.flatMap(({ broker }) => broker.telemetry.services.logDirectory.setAside.items)).toEqual([]);
+    expect(this.#cluster.cluster.running.flatMap(({ broker }) => broker.telemetry.services.logDirectory.quarantine.items)).toEqual([]);
     expect(this.acknowledged.length).toBeGreaterThan(10);
     return stored;
   }

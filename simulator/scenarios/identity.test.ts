@@ -165,7 +165,7 @@ test('a single broker at the address of a member keeps its empty topic, and star
   expect(cluster.broker('broker-1')!.cluster.metadata.topics.byName('orders')).toBeDefined();
 });
 
-test('clean restarts of a leader under load set no records aside (C3)', async () => {
+test('clean restarts of a leader under load quarantine no records (C3)', async () => {
   const { cluster, hosts, until, createTopicOn } = await startTwoClusters();
   await createTopicOn('broker-1');
   const client = new SimulatedClient(cluster.world, 'writer', []);
@@ -183,7 +183,7 @@ test('clean restarts of a leader under load set no records aside (C3)', async ()
     await until(() => hosts.isReady(host));
   }
 
-  expect(cluster.running.flatMap(({ broker }) => broker.telemetry.services.logDirectory.setAside.items)).toEqual([]);
+  expect(cluster.running.flatMap(({ broker }) => broker.telemetry.services.logDirectory.quarantine.items)).toEqual([]);
 });
 
 test('a new broker joins the running cluster, although a broker of the replaced one responds first (C7)', async () => {

@@ -208,7 +208,7 @@ function openLogDirectory(
     // A disk in memory needs no journal, because nothing on it survives the process.
     journalFileBytes: platform.disk.isPersistent ? configs.broker(emptyImage, 'log.journal.file.bytes') : 0,
     maxJournalAppendBytes: configs.broker(emptyImage, 'log.journal.max.append.bytes'),
-    setAsideBytes: configs.broker(emptyImage, 'log.set.aside.bytes'),
+    quarantineBytes: configs.broker(emptyImage, 'log.set.aside.bytes'),
     ...options,
   });
 }

@@ -7,7 +7,7 @@ import { forgetElection } from './quorum-state.ts';
 import { writeRepair } from './repair-file.ts';
 
 /**
- * Sets the metadata log aside and starts an empty one, which finds its leader through `addresses`. Call it before Raft is opened, and give
+ * Quarantines the metadata log and starts an empty one, which finds its leader through `addresses`. Call it before Raft is opened, and give
  * the directory a new id. After a crash, call it again.
  */
 export async function leaveQuorum(disk: Disk, logDirectory: LogDirectory, addresses: readonly Address[], reason: string): Promise<void> {

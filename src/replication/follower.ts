@@ -24,7 +24,7 @@ export interface FollowedLeader {
 }
 
 export interface FollowerOptions extends FollowedLeader {
-  /** Records from this offset on were never committed unless the leader has them. Without this proof, truncated records are set aside. */
+  /** Records from this offset on were never committed unless the leader has them. Without this proof, truncated records are quarantined. */
   readonly uncommittedFrom?: bigint | undefined;
   readonly log: ReplicaLog;
   readonly logger: Logger;
@@ -152,9 +152,9 @@ export class Follower {
     });
     if (resolution.action === 'refuse') throw this.#missingRecordsError(offset);
     this.commonEndOffset = resolution.action === 'ask again' ? offset : -1n;
-    if (!('setsAside' in resolution)) return;
+    if (!('quarantines' in resolution)) return;
     const copiesAgain = resolution.action === 'copy again';
-    if (resolution.setsAside) await this.#setAside(copiesAgain ? log.logStartOffset : offset);
+    if (resolution.quarantines) await this.#quarantine(copiesAgain ? log.logStartOffset : offset);
     if (this.#hasEnded) return;
     if (copiesAgain) return this.restartLogAt(logStartOffset);
     this.#logTruncation('the log diverged from the leader, truncating it', { from: log.logEndOffset, to: offset });
@@ -220,18 +220,18 @@ export class Follower {
     const to = minOffset(leaderLogStartOffset, logEndOffset);
     if (this.#hasKeptStart || from >= leaderLogStartOffset) return;
     const reason = `the leader, broker ${this.leaderId}, lacks offsets ${from} to ${to - 1n}. Retention has deleted them there, or they were lost`;
-    if (from < to) await this.#log.setAside({ from, to }, reason);
+    if (from < to) await this.#log.quarantine({ from, to }, reason);
     await this.#log.markGuessedStart(leaderLogStartOffset);
     this.#hasKeptStart = true;
   }
 
-  #setAside(from: bigint): Promise<void> {
+  #quarantine(from: bigint): Promise<void> {
     const { logEndOffset: to, highWatermark } = this.#log;
     const meaning =
       from < highWatermark
         ? `Those below ${highWatermark} were committed, and this may be their last copy`
         : 'They may have been acknowledged, unless a leader had just crashed';
-    return this.#log.setAside(
+    return this.#log.quarantine(
       { from, to },
       `offsets ${from} to ${to - 1n} differ from the log of the leader, broker ${this.leaderId}. ${meaning}`,
     );

@@ -30,7 +30,7 @@ export interface LocalLogsOptions {
  * name.
  *
  * A log that is missing in the metadata is deleted only if earlier metadata had it. Otherwise the metadata may be older than the log, for
- * example after a restore or `quorum recover`. Such a log is set aside.
+ * example after a restore or `quorum recover`. Such a log is quarantined.
  */
 export class LocalLogs {
   readonly #options: LocalLogsOptions;
@@ -182,7 +182,7 @@ export class LocalLogs {
     return this.#salvages.get(`${topic}-${index}`.toLowerCase())?.catch(ignoreError);
   }
 
-  /** Deletes the log of an offline replica, for example a corrupt or a salvaged one. @param reasonToKeep sets it aside instead */
+  /** Deletes the log of an offline replica, for example a corrupt or a salvaged one. @param reasonToKeep quarantines it instead */
   async deleteOffline(topic: TopicImage, index: number, reasonToKeep?: KafkaError): Promise<void> {
     const { logDirectory } = this.#options;
     if (this.#salvages.size > 0) await this.#waitForSalvage(topic.name, index);
@@ -191,9 +191,9 @@ export class LocalLogs {
     await (reasonToKeep ? logDirectory.renameToStray(topic.name, index, reasonToKeep) : logDirectory.deletePartition(topic.name, index));
   }
 
-  /** Removes all that was set aside of a partition of a deleted topic. */
-  deleteSetAside(topic: TopicImage, index: number): void {
-    this.#options.logDirectory.setAside.removeItemsOf(`${topic.name}-${index}`, topic.id);
+  /** Removes the quarantined bytes of a partition of a deleted topic. */
+  deleteQuarantined(topic: TopicImage, index: number): void {
+    this.#options.logDirectory.quarantine.removeItemsOf(`${topic.name}-${index}`, topic.id);
   }
 
   delete(topic: string, index: number): Promise<void> {
@@ -210,7 +210,7 @@ export class LocalLogs {
     this.#assigned = undefined;
   }
 
-  /** Deletes or sets aside the log in a partition's directory, because the current metadata does not assign the log to this broker. */
+  /** Deletes or quarantines the log in a partition's directory, because the current metadata does not assign the log to this broker. */
   async #removeUnassigned(topic: string, partition: number): Promise<void> {
     const { logDirectory, logger } = this.#options;
     const topicId = this.#topicIdOf(topic, partition);

@@ -74,11 +74,11 @@ test.each<[Partial<Divergence>, string, boolean?]>([
   [{ highWatermark: 11n, isLossAccepted: true, mayTakeOver: true }, 'truncate', true],
   [{ highWatermark: 11n, isInGap: true }, 'copy again', true],
   [{ highWatermark: 11n, isInGap: true, isCompacted: true }, 'copy again', false],
-])('a divergence at offset 10 with %o leads to: %s', (changes, action, setsAside) => {
+])('a divergence at offset 10 with %o leads to: %s', (changes, action, quarantines) => {
   const flags = { isInGap: false, isCompacted: false, isLossAccepted: false, mayTakeOver: false };
 
   expect(resolveDivergence({ offset: 10n, highWatermark: 10n, uncommittedFrom: undefined, ...flags, ...changes })).toEqual({
     action,
-    setsAside,
+    quarantines,
   });
 });

@@ -111,19 +111,19 @@ export interface Divergence {
   readonly mayTakeOver: boolean;
 }
 
-/** `setsAside` keeps the removed records, because nothing proves that they are worthless (C3). */
+/** `quarantines` keeps the removed records, because nothing proves that they are worthless (C3). */
 export type Resolution =
   | { readonly action: 'refuse' | 'ask again' }
-  | { readonly action: 'copy again' | 'truncate'; readonly setsAside: boolean };
+  | { readonly action: 'copy again' | 'truncate'; readonly quarantines: boolean };
 
 /** Decides what a follower does with the records that its leader lacks. The high watermark is only a lower bound of the committed ones. */
 export function resolveDivergence(divergence: Divergence): Resolution {
   const { offset, highWatermark, uncommittedFrom, isInGap } = divergence;
   const isCommitted = offset < highWatermark;
   // Without compaction, the gap is a missing segment.
-  if (isCommitted && isInGap) return { action: 'copy again', setsAside: !divergence.isCompacted };
+  if (isCommitted && isInGap) return { action: 'copy again', quarantines: !divergence.isCompacted };
   if (isCommitted && !divergence.isLossAccepted) return { action: 'refuse' };
-  if (uncommittedFrom !== undefined && offset >= uncommittedFrom) return { action: 'truncate', setsAside: false };
+  if (uncommittedFrom !== undefined && offset >= uncommittedFrom) return { action: 'truncate', quarantines: false };
   // The leader may have lost these records. Tell it once, so that it can step down. Below the high watermark, each fetch tells it.
-  return divergence.mayTakeOver && !isInGap && !isCommitted ? { action: 'ask again' } : { action: 'truncate', setsAside: true };
+  return divergence.mayTakeOver && !isInGap && !isCommitted ? { action: 'ask again' } : { action: 'truncate', quarantines: true };
 }

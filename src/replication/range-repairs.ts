@@ -125,7 +125,7 @@ export class RangeRepairs {
     }
   }
 
-  /** ReadIntactBatches. A corrupt log is searched too, even after it was set aside, because it may have the only copy. @throws KafkaError */
+  /** ReadIntactBatches. A corrupt log is searched too, even after it was quarantined, because it may have the only copy. @throws KafkaError */
   async read(wanted: WantedRange): Promise<ReplicaCopy> {
     const { logDirectory, image } = this.#options;
     const topic = image()?.topics.byId(wanted.topicId);
@@ -136,9 +136,9 @@ export class RangeRepairs {
     let copy = isUsable ? await readCopy(log, wanted) : undefined;
     if (copy === undefined && wanted.isCommitted) {
       // A directory that is kept has another history.
-      const setAside = logDirectory.setAside.items.filter(({ partition, keptFor }) => partition === name && keptFor === undefined);
+      const quarantined = logDirectory.quarantine.items.filter(({ partition, keptFor }) => partition === name && keptFor === undefined);
       const failed = isUsable ? [] : [`${logDirectory.path}/${name}`];
-      copy = await logDirectory.damagedLogs.searchFiles([...failed, ...setAside.map(({ path }) => path)], wanted);
+      copy = await logDirectory.damagedLogs.searchFiles([...failed, ...quarantined.map(({ path }) => path)], wanted);
     }
     const isIntact = isUsable && log.segments.damagedRanges.length === 0 && logDirectory.findMissingOffsets(log) === undefined;
     return { ...(copy ?? noCopy), intactEndOffset: isIntact ? log.logEndOffset : -1n };

@@ -222,13 +222,16 @@ describe('topic deletion', () => {
     await host.finish(restarted.manager.removeDeletedTopics());
 
     expect(host.directory.partitions().map(({ name }) => name)).toEqual(['bills-0']);
-    expect(host.directory.setAside.items).toEqual([]);
+    expect(host.directory.quarantine.items).toEqual([]);
   });
 
   test.each([
     { topic: 'bills', topicId: billsId },
     { topic: 'orders', topicId: recreatedOrdersId },
-  ])('the log of a topic that the metadata never had is set aside, if the metadata has a new topic $topic', async ({ topic, topicId }) => {
+  ])('the log of a topic that the metadata never had is quarantined, if the metadata has a new topic $topic', async ({
+    topic,
+    topicId,
+  }) => {
     const { host, manager } = await startBrokerWithOrdersTopic();
     await host.finish(manager.partitions.leader('orders', 0).append(batchOf(['kept']), -1, minuteMs).committed!);
 
@@ -237,11 +240,11 @@ describe('topic deletion', () => {
     await host.finish(restarted.manager.removeDeletedTopics());
 
     expect(host.directory.partitions().map((log) => log.topicId)).toEqual([topicId]);
-    const [item] = host.directory.setAside.items;
+    const [item] = host.directory.quarantine.items;
     expect(host.disk.readFile(`${item!.path}/00000000000000000000.log`).includes('kept')).toBe(true);
   });
 
-  test('a log is set aside if rolled-back metadata changes its partition without ever having had this replica (C3)', async () => {
+  test('a log is quarantined if rolled-back metadata changes its partition without ever having had this replica (C3)', async () => {
     const { host, manager } = await startBrokerWithOrdersTopic();
     await host.finish(manager.partitions.leader('orders', 0).append(batchOf(['kept']), -1, minuteMs).committed!);
 
@@ -250,7 +253,7 @@ describe('topic deletion', () => {
     restarted.metadata.commit(...topicRecords('orders', ordersId, [otherBroker]));
     await host.finish(restarted.manager.removeDeletedTopics());
 
-    expect(host.directory.setAside.items).toMatchObject([{ partition: 'orders-0' }]);
+    expect(host.directory.quarantine.items).toMatchObject([{ partition: 'orders-0' }]);
   });
 
   test('a deleted topic is removed from disk even if its log is corrupt', async () => {

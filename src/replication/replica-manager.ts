@@ -538,7 +538,7 @@ export class ReplicaManager {
       const partition = this.partitions.replica(topic.name, index);
       if (partition?.topicId === topic.id) await this.#deletePartition(partition, deleted);
       await this.logs.deleteOffline(topic, index);
-      this.logs.deleteSetAside(topic, index);
+      this.logs.deleteQuarantined(topic, index);
     });
     if (this.partitions.hasTopic(topic.name)) return;
     this.partitions.traffic.delete(topic.name);

@@ -231,7 +231,7 @@ describe('corrupt replica logs (S3)', () => {
     await commit(partitionChangeRecord(ordersId, { directories: [lostDirectory, otherDirectories[0]!], isr: [2] }));
 
     expect(manager.partitions.replica('orders', 0)!.log.logEndOffset).toBe(0n);
-    expect(host.directory.setAside.items).toMatchObject([{ reason: expect.stringContaining('offsets 3 to 3 are missing') }]);
+    expect(host.directory.quarantine.items).toMatchObject([{ reason: expect.stringContaining('offsets 3 to 3 are missing') }]);
   });
 
   test('the corrupt log of the only replica is never replaced with an empty log', async () => {

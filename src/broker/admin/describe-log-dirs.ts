@@ -43,7 +43,7 @@ export const handleDescribeLogDirs = handler(
           damagedRanges: replicaManager.repairs.list(),
           isCordoned: logDirectory.monitor.rejectsRecords,
           hasSlowDisk: image().brokers.get(nodeId)?.hasSlowDisk ?? false,
-          setAside: logDirectory.setAside.items.map((item) => ({ ...item, bytes: BigInt(item.bytes), timeMs: BigInt(item.timeMs) })),
+          setAside: logDirectory.quarantine.items.map((item) => ({ ...item, bytes: BigInt(item.bytes), timeMs: BigInt(item.timeMs) })),
         },
       ],
     };

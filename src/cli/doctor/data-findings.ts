@@ -1,4 +1,4 @@
-import { type Finding, setAsideFindings } from '#client/health/index.ts';
+import { type Finding, quarantineFindings } from '#client/health/index.ts';
 import { formatBytes, pluralize } from '#notation';
 import { DiskError, inspectDirectoryLock, nodePlatform } from '#platform';
 import { findingRows, type RecoveryFinding, UnknownFormatError, verifyDirectory } from '#storage';
@@ -22,13 +22,13 @@ export async function dataFindings(path: string): Promise<Finding[]> {
       progress = await progressBar(path, totalBytes, formatBytes);
       return progress.at;
     };
-    const { partitions, bytes, findings, setAside } = await verifyDirectory({ disk, clock, path, isCopy, showProgress });
+    const { partitions, bytes, findings, quarantined } = await verifyDirectory({ disk, clock, path, isCopy, showProgress });
     const summary: Finding = { what, level: 'ok', seen: `read ${formatBytes(bytes)} in ${pluralize(partitions, 'partition')} of ${path}` };
     if (partitions === 0) {
       const advice = 'Pass the directory of one broker, which contains meta.properties.';
-      return [{ what, level: 'warn', seen: `${path} has no partitions`, advice }, ...setAsideFindings('Set aside', setAside)];
+      return [{ what, level: 'warn', seen: `${path} has no partitions`, advice }, ...quarantineFindings('Set aside', quarantined)];
     }
-    return [summary, ...describeFindings(findings), ...setAsideFindings('Set aside', setAside)];
+    return [summary, ...describeFindings(findings), ...quarantineFindings('Set aside', quarantined)];
   } catch (error) {
     if (error instanceof UnknownFormatError) return [{ what, level: 'fail', seen: error.message }];
     if (!(error instanceof DiskError)) throw error;
@@ -63,6 +63,6 @@ function describeFindings(findings: readonly RecoveryFinding[]): Finding[] {
 const actions = {
   keep: 'keep all records',
   delete: 'delete the obsolete files',
-  'set aside': 'set aside the bytes that it cannot use',
+  quarantine: 'set aside the bytes that it cannot use',
   fail: 'take this replica offline',
 };

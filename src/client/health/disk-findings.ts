@@ -8,13 +8,13 @@ export function directoryFindings(directories: readonly DirectoryStatus[]): Find
       freeBytes === undefined || totalBytes === undefined ? '' : ` (${formatBytes(freeBytes)} of ${formatBytes(totalBytes)} free)`;
     return [
       { what: `Disk of broker ${broker}`, level: 'ok', seen: `${path}${space}` },
-      ...setAsideFindings(`Set aside on broker ${broker}`, setAside),
+      ...quarantineFindings(`Set aside on broker ${broker}`, setAside),
     ];
   });
 }
 
 /** Lists the bytes that a broker has set aside. Only the last line has the advice, because it is the same for all. */
-export function setAsideFindings(what: string, items: NonNullable<DirectoryStatus['setAside']>): Finding[] {
+export function quarantineFindings(what: string, items: NonNullable<DirectoryStatus['setAside']>): Finding[] {
   const advice =
     'Brokers never use these bytes again. They may be the only copy of lost records, so delete them only if no records are missing.';
   return items.map(({ path, bytes, timeMs, reason }, index) => ({

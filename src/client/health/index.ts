@@ -13,7 +13,7 @@ import { type BrokerReachability, inspectCluster } from './inspect-cluster.ts';
 import { judgeFromOutside, requestHealth } from './read-health.ts';
 import { transactionFindings } from './transaction-findings.ts';
 
-export { setAsideFindings } from './disk-findings.ts';
+export { quarantineFindings } from './disk-findings.ts';
 export type { Finding };
 
 const backupTimeoutMs = 3_000;

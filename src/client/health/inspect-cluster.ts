@@ -6,7 +6,7 @@ import { describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
 import { describeQuorum } from '#protocol/apis/describe-quorum.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
 import { describeClusterGoals } from '#protocol/extensions/cluster-goals.ts';
-import type { SetAsideItem } from '#storage';
+import type { QuarantineItem } from '#storage';
 import { describeBrokers } from '../admin/brokers.ts';
 import { type GoalProgress, readGoalProgress } from '../admin/goals.ts';
 import { maxSinceFetchMs, metadataTopic } from '../admin/quorum.ts';
@@ -57,7 +57,7 @@ export interface DirectoryStatus {
   /** Free space on the volume; undefined if the broker does not report it. */
   readonly freeBytes: number | undefined;
   readonly totalBytes: number | undefined;
-  readonly setAside?: readonly Omit<SetAsideItem, 'partition'>[];
+  readonly setAside?: readonly Omit<QuarantineItem, 'partition'>[];
 }
 
 export type OpenGoals = Pick<GoalProgress, 'retiring' | 'balance' | 'replicationFactors' | 'remainingMoves' | 'obstacles'>;

@@ -228,11 +228,11 @@ class DataCluster extends TestCluster {
     if (partition === undefined || !partition.replicas.includes(id) || this.image.brokers.get(id) === undefined) return;
     if (partition.partition !== 0) return;
     this.commit();
-    const isSetAside = partition.directories[partition.replicas.indexOf(id)] === lost;
+    const isQuarantined = partition.directories[partition.replicas.indexOf(id)] === lost;
     // A broker never replaces the log of an eligible replica. It reports the directory only if the log has its records again.
-    if (repair && isSetAside && partition.elr.includes(id)) return;
+    if (repair && isQuarantined && partition.elr.includes(id)) return;
     const error = this.assignDirectory(id, topic!.name, repair ? this.diskOf(id) : lost);
-    if (error === 'NONE' && (!repair || isSetAside)) this.setLog(key!, id, 0);
+    if (error === 'NONE' && (!repair || isQuarantined)) this.setLog(key!, id, 0);
     this.commit();
   }
 

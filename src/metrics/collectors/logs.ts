@@ -35,13 +35,13 @@ const corruptSegmentCount = defineCounter(
   [],
   'Corrupt segments found by the background check.',
 );
-const setAsideTotal = defineCounter(
+const quarantinedTotal = defineCounter(
   'kafkalite_set_aside_bytes_total',
   'broker',
   [],
   'Bytes that the broker has set aside since it started, because they are corrupt or incomplete.',
 );
-const setAsideSize = defineGauge(
+const quarantineSize = defineGauge(
   'kafkalite_set_aside_size_bytes',
   'broker',
   [],
@@ -65,8 +65,8 @@ export function logCollector(): Collector {
       indexMemory,
       checkedSegmentBytes,
       corruptSegmentCount,
-      setAsideTotal,
-      setAsideSize,
+      quarantinedTotal,
+      quarantineSize,
     ],
     collect: collectLogMetrics,
   };
@@ -81,10 +81,10 @@ async function collectLogMetrics(scrape: ScrapeContext): Promise<void> {
   samples.set(indexMemory, logDirectory.indexMemoryBytes);
   samples.set(checkedSegmentBytes, logDirectory.scrubber.checkedBytes);
   samples.set(corruptSegmentCount, logDirectory.scrubber.corruptSegments);
-  samples.set(setAsideTotal, logDirectory.setAside.addedBytes);
+  samples.set(quarantinedTotal, logDirectory.quarantine.addedBytes);
   samples.set(
-    setAsideSize,
-    logDirectory.setAside.items.reduce((sum, { bytes }) => sum + bytes, 0),
+    quarantineSize,
+    logDirectory.quarantine.items.reduce((sum, { bytes }) => sum + bytes, 0),
   );
   const freeSpace = isOffline ? null : logDirectory.monitor.status.freeBytes;
   if (freeSpace !== null) samples.set(freeDiskBytes, freeSpace);

@@ -71,7 +71,7 @@ export const electDesignatedLeaders = defineApi({
   },
 });
 
-/** SalvageReplica: sets the unusable bytes of a corrupt log aside, so that the replica can be elected with its intact records. */
+/** SalvageReplica: quarantines the unusable bytes of a corrupt log, so that the replica can be elected with its intact records. */
 export const salvageReplica = defineApi({
   key: 10_007,
   name: 'SalvageReplica',

@@ -26,8 +26,8 @@ export interface LogDirectoryOptions {
   hasBucket?: boolean;
   /** Maximum number of producer states. Above it, the states of idle producers expire before producer.id.expiration.ms. */
   maxProducers?: number;
-  /** log.set.aside.bytes: size limit of the bytes that recovery has set aside. */
-  setAsideBytes?: number;
+  /** log.set.aside.bytes: size limit of the bytes that recovery has quarantined. */
+  quarantineBytes?: number;
   /** Maximum number of logs that are flushed at the same time. */
   parallelSyncs?: number;
   /** Size of each of the two files of the {@link Journal}, at most 1/64 of the volume. Default: no journal, so each log fsyncs its own files. */

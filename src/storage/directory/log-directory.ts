@@ -48,7 +48,7 @@ import { ReadAhead } from '../read/read-ahead.ts';
 import { TailCache } from '../read/tail-cache.ts';
 import { inspectJournal, outdatedJournal } from '../recovery/inspect-journal.ts';
 import { LastRun } from '../recovery/last-run.ts';
-import { defaultSetAsideBytes, journalOwner, SetAside } from '../recovery/quarantine.ts';
+import { defaultQuarantineBytes, journalOwner, Quarantine } from '../recovery/quarantine.ts';
 import type { RecoveredLog } from '../recovery/recover-log.ts';
 import { Repairs } from '../recovery/repairs.ts';
 import { DamagedLogs } from '../repair/damaged-logs.ts';
@@ -103,7 +103,7 @@ export class LogDirectory {
   readonly retentionClock: RetentionClock;
   readonly scrubber: Scrubber;
   readonly damagedLogs: DamagedLogs;
-  readonly setAside: SetAside;
+  readonly quarantine: Quarantine;
   readonly nameRules: NameRules;
   readonly #options: LogDirectoryOptions;
   readonly #config: LogConfig;
@@ -173,13 +173,13 @@ export class LogDirectory {
     this.monitor.onChange(() => {
       if (this.monitor.isFull) this.#removals.removeNow();
     });
-    this.setAside = new SetAside({
+    this.quarantine = new Quarantine({
       disk,
       clock,
       random,
       logger: this.#logger,
       path: this.path,
-      maxBytes: options.setAsideBytes ?? defaultSetAsideBytes,
+      maxBytes: options.quarantineBytes ?? defaultQuarantineBytes,
       remove: (path) => this.#removeDirectoryLater(path.slice(this.path.length + 1), 0),
     });
     this.#checkpoints = new DirectoryCheckpoints({
@@ -218,7 +218,7 @@ export class LogDirectory {
       monitor: this.monitor,
       checkpoints: this.#checkpoints,
       removals: this.#removals,
-      setAside: this.setAside,
+      quarantine: this.quarantine,
       writes: this.#writes,
       flusher: new Flusher({
         clock,
@@ -411,7 +411,7 @@ export class LogDirectory {
       const hasFiles = log?.segments.hasFiles ?? true;
       await this.#closeAndRename(topic, partition, deleted);
       if (hasFiles) this.#removeDirectoryLater(deleted, log?.config.fileDeleteDelayMs ?? this.#config.fileDeleteDelayMs);
-      this.setAside.removeItemsOf(name);
+      this.quarantine.removeItemsOf(name);
     } else {
       await this.#renaming.get(name.toLowerCase());
     }
@@ -419,7 +419,7 @@ export class LogDirectory {
 
   /**
    * Renames the directory of a corrupt partition to `-stray`, so that {@link createPartition} can create an empty log in its place. See
-   * {@link SetAside}.
+   * {@link Quarantine}.
    * The rename is durable when the promise resolves.
    * @param found the error that describes the corruption; needed only if neither {@link failedPartitions} nor the `failure` of the log
    * contains it
@@ -431,14 +431,14 @@ export class LogDirectory {
     const failure = this.#partitions.get(name)?.failure ?? this.#failed.get(name)?.failure ?? found;
     assert(failure, `${this.path}/${name} cannot be renamed to -stray, because its log is not corrupt`);
     const { topicId } = this.#partitions.get(name) ?? this.#failed.get(name) ?? {};
-    const stray = this.setAside.nameFor({ topic, partition });
+    const stray = this.quarantine.nameFor({ topic, partition });
     // Remove the salvage marker first, because the next start would otherwise put the corrupt log back.
     if (readMarker(this.#host.disk, `${this.path}/${name}`))
       await this.#health.runDiskOperation(() => unmarkSalvage(this.#host.disk, `${this.path}/${name}`));
     await this.#closeAndRename(topic, partition, stray);
     const isIntact = !(failure instanceof CorruptLogError) || failure instanceof LaterEpochError;
-    if (isIntact && topic !== '__cluster_metadata') this.setAside.keep(`${this.path}/${stray}`, topicId ?? '');
-    return this.setAside.added(`${this.path}/${stray}`, failure.message).path;
+    if (isIntact && topic !== '__cluster_metadata') this.quarantine.keep(`${this.path}/${stray}`, topicId ?? '');
+    return this.quarantine.added(`${this.path}/${stray}`, failure.message).path;
   }
 
   /**
@@ -450,7 +450,7 @@ export class LogDirectory {
   }
 
   /**
-   * Replaces the log of a corrupt partition with a copy of its intact batches, and sets the damaged segments aside. Nobody may use
+   * Replaces the log of a corrupt partition with a copy of its intact batches, and quarantines the damaged segments. Nobody may use
    * the partition until the promise settles. After an error, the partition has its corrupt log again.
    * @throws KafkaError INVALID_REQUEST if the damage is not the accepted one; KAFKA_STORAGE_ERROR
    */
@@ -459,7 +459,7 @@ export class LogDirectory {
     const { disk } = this.#host;
     const name = partitionDirectoryName(topic, partition);
     const corrupt = this.#corruptLogOf(replica);
-    const stray = this.setAside.nameFor(replica);
+    const stray = this.quarantine.nameFor(replica);
     const directory = `${this.path}/${stray}`;
     await this.#health.runDiskOperation(() => markSalvage(corrupt));
     await this.#closeAndRename(topic, partition, stray);
@@ -482,7 +482,7 @@ export class LogDirectory {
       throw error;
     }
     await this.#health.runDiskOperation(() => removeSegments(disk, directory, copiedSegments));
-    this.setAside.added(directory, describeSalvage(accepted));
+    this.quarantine.added(directory, describeSalvage(accepted));
   }
 
   #corruptLogOf(replica: SalvagedReplica): CorruptLog {
@@ -645,7 +645,7 @@ export class LogDirectory {
     const started = clock.monotonic();
     await undoInterruptedSalvages(disk, this.path);
     const names = disk.list(this.path);
-    const { path, setAside } = this;
+    const { path, quarantine } = this;
     const logger = this.#logger;
     const { incarnationId, isMigration, isStrict = isMetadataTopic } = this.#options;
     const { file } = this.#checkpoints.recoveryPoints;
@@ -655,8 +655,8 @@ export class LogDirectory {
     await lastRun.startRecovery();
     // After the run marker, which remembers that this file was missing.
     await writeFormatNumber(disk, path);
-    setAside.load();
-    const repairs = new Repairs({ disk, logger, setAside, lastRun });
+    quarantine.load();
+    const repairs = new Repairs({ disk, logger, quarantine, lastRun });
     const journal = await inspectJournal(disk, clock, path);
     await repairs.carryOut(journalOwner, [...lastRun.findings, ...journal.findings]);
     const hadFailure = hasDiskFailureMarker(disk, path);
@@ -676,9 +676,9 @@ export class LogDirectory {
     await clock.scheduler.forEach(names, (name) => this.#loadEntry(name, loader));
     const logs = this.partitions();
     this.monitor.measureFreeSpace();
-    const setAsideOutdated = (journalFile: string, logName: string) =>
+    const quarantineOutdated = (journalFile: string, logName: string) =>
       repairs.carryOut(journalOwner, [outdatedJournal(journalFile, logName)]);
-    await restoreFromJournal({ disk, clock, logger, directory: path, logs, failed: this.failedPartitions(), setAsideOutdated });
+    await restoreFromJournal({ disk, clock, logger, directory: path, logs, failed: this.failedPartitions(), quarantineOutdated });
     await clock.scheduler.forEach(logs, (log) => loader.restoreHighWatermark(log));
     if (await loader.saveRecovered()) await this.#lastRun.finishRecovery();
     // A log that cannot be read now may still have records to write again at the next start.

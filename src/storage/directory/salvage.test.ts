@@ -42,7 +42,7 @@ async function salvage(directory: LogDirectory) {
 
 const without = (content: readonly string[], from: number, to: number) => content.filter((_, offset) => offset < from || offset >= to);
 
-test('a flipped bit at any position of a batch loses only the offsets of that batch, and sets its segment aside', async () => {
+test('a flipped bit at any position of a batch loses only the offsets of that batch, and quarantines its segment', async () => {
   for (let position = 0; position < batchBytes; position++) {
     const world = startWorld();
     const content = await writeLog(world);
@@ -52,9 +52,9 @@ test('a flipped bit at any position of a batch loses only the offsets of that ba
 
     const summary = await salvage(directory);
 
-    const { path } = directory.setAside.items[0]!;
-    const setAside = world.disk.list(path).filter((name) => name.endsWith('.log'));
-    expect(setAside.map((name) => world.disk.readFile(`${path}/${name}`))).toEqual([damaged]);
+    const { path } = directory.quarantine.items[0]!;
+    const quarantined = world.disk.list(path).filter((name) => name.endsWith('.log'));
+    expect(quarantined.map((name) => world.disk.readFile(`${path}/${name}`))).toEqual([damaged]);
     const damagedRanges = [{ startOffset: 14n, endOffset: 16n }];
     expect(summary, `byte ${position}`).toMatchObject({ damagedRanges, logEndOffset: 24n, formerEndOffset: 24n, isFormerEndExact: true });
     expect(await contentOf(directory.partition('orders', 0)!)).toEqual(without(content, 14, 16));

@@ -234,7 +234,7 @@ export async function copyIntactBatches(source: CorruptLog, target: PartitionLog
   return intactSegments;
 }
 
-/** Removes segments that the new log has in full. Otherwise they would count against the size limit of what is set aside. */
+/** Removes segments that the new log has in full. Otherwise they would count against the size limit of the quarantine. */
 export async function removeSegments(disk: Disk, directory: string, baseOffsets: readonly bigint[]): Promise<void> {
   for (const baseOffset of baseOffsets)
     for (const suffix of ['.log', ...derivedSuffixes] as const)

@@ -72,7 +72,7 @@ export function isDeletedPartitionDirectoryName(name: string): boolean {
 }
 
 /**
- * Returns the name for a directory with bytes of a partition that were set aside: `orders-3.<uniqueId>-stray`. Neither Kafka nor this
+ * Returns the name for a directory with bytes of a partition that were quarantined: `orders-3.<uniqueId>-stray`. Neither Kafka nor this
  * broker serves such directories. A long topic name is shortened to fit into a file name.
  */
 export function strayPartitionDirectoryName(topic: string, partition: number, uniqueId: string): string {

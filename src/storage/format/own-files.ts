@@ -20,9 +20,9 @@ export const ownFiles = {
   /** In the directory of a partition. */
   salvageMarker: 'salvage-in-progress',
   /** In a `-stray` directory. */
-  setAsideReason: 'reason.txt',
+  quarantineReason: 'reason.txt',
   /** In a `-stray` directory that may have the last copy of acknowledged records. It contains their topic id. */
-  setAsideKeep: 'keep',
+  quarantineKeep: 'keep',
 
   // raft/
   electionCopy: 'metadata-election.json',

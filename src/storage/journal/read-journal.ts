@@ -22,7 +22,7 @@ interface OpenJournalFile {
 
 /**
  * Reads the entries of the journal after a crash, in the order in which they were written. Each file ends at its first invalid frame.
- * Recovery has already set aside a file that does not continue the other one.
+ * Recovery has already quarantined a file that does not continue the other one.
  */
 export async function* readJournal(disk: Disk, directory: string): AsyncGenerator<JournalEntry> {
   const files = openJournalFiles(disk, directory);

@@ -261,7 +261,7 @@ test('the journal does not restore records if another program has appended to th
   expect(await contentAfterPowerFailure(world)).toEqual(['0:first', '1:new b']);
 });
 
-test('if a part of the journal is missing, the later file is set aside, and the directory counts as outdated', async () => {
+test('if a part of the journal is missing, the later file is quarantined, and the directory counts as outdated', async () => {
   const world = startWorld();
   // The journal cannot overwrite its first file before the log is on disk.
   let hangs = false;
@@ -275,7 +275,7 @@ test('if a part of the journal is missing, the later file is set aside, and the 
   const directory = await openDirectory(world);
 
   expect([directory.lastBrokerEpoch, directory.partition('orders', 0)!.logEndOffset]).toEqual([0n, BigInt(framesPerFile)]);
-  expect(directory.setAside.items.at(-1)!.reason).toContain('frame 8 is missing before /data/journal.1');
+  expect(directory.quarantine.items.at(-1)!.reason).toContain('frame 8 is missing before /data/journal.1');
 });
 
 test('the journal keeps the records of a deleted partition until the deletion is durable', async () => {

@@ -27,8 +27,8 @@ export interface RestoreOptions {
   readonly logger: Logger;
   /** Path of the data directory. */
   readonly directory: string;
-  /** Sets a journal file aside, because it has records that cannot be appended to this log. */
-  readonly setAsideOutdated: (path: string, logName: string) => Promise<void>;
+  /** Quarantines a journal file, because it has records that cannot be appended to this log. */
+  readonly quarantineOutdated: (path: string, logName: string) => Promise<void>;
   /** All logs of the data directory, after their recovery. */
   readonly logs: readonly RestorableLog[];
   /** Logs that could not be read, for example because their directory is not accessible. Their entries are kept for a later start. */
@@ -59,7 +59,7 @@ export async function restoreFromJournal(options: RestoreOptions): Promise<void>
       await clock.scheduler.forEach(restorations.values(), ({ log }) => log.syncFiles(), { parallel: 64 });
       await keepEntriesOf(failed, { disk, directory, entries: readEntries(options), isRestored: (entry) => recovered.has(keyOf(entry)) });
       const outdated = [...restorations.values()].find(({ isOutdated }) => isOutdated);
-      if (outdated) for (const path of await shrinkJournal(disk, directory)) await options.setAsideOutdated(path, outdated.log.name);
+      if (outdated) for (const path of await shrinkJournal(disk, directory)) await options.quarantineOutdated(path, outdated.log.name);
       await removeJournal(disk, directory);
       return;
     } catch (error) {

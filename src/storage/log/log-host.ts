@@ -3,7 +3,7 @@ import type { DecompressionAccount } from '#protocol';
 import type { Flusher } from '../durability/flusher.ts';
 import type { ReadAhead } from '../read/read-ahead.ts';
 import type { TailCache } from '../read/tail-cache.ts';
-import type { SetAside } from '../recovery/quarantine.ts';
+import type { Quarantine } from '../recovery/quarantine.ts';
 import type { SegmentsHost } from '../segment/segments.ts';
 import type { RetentionClock } from './retention-clock.ts';
 
@@ -35,7 +35,7 @@ export interface LogHost extends SegmentsHost {
   readonly checkpoints: LogCheckpoints;
   /** Gets each log in which a damaged range is found. */
   readonly damagedLogs: { add(log: { readonly name: string }): void };
-  readonly setAside: Pick<SetAside, 'add'>;
+  readonly quarantine: Pick<Quarantine, 'add'>;
   /**
    * Whether the last producer snapshot of a log ends before the recent batches of its producers. Apache Kafka can then detect duplicates of
    * all these batches, not only of the last one.

@@ -121,7 +121,7 @@ export interface ReplicaLog extends Log {
    */
   assertStartsAtMost(offset: bigint): void;
   /** Copies at least the records of a range into a `-stray` directory. `to` is exclusive. Durable when the promise resolves. */
-  setAside(range: { readonly from: bigint; readonly to: bigint }, reason: string): Promise<void>;
+  quarantine(range: { readonly from: bigint; readonly to: bigint }, reason: string): Promise<void>;
   /** Registers a callback for when records are deleted: at the start by retention or DeleteRecords, or at the end by a truncation. */
   onRecordsRemoved(callback: () => void): void;
 }

@@ -360,9 +360,9 @@ export class PartitionLog implements ReplicaLog {
     throw error;
   }
 
-  async setAside(range: { readonly from: bigint; readonly to: bigint }, reason: string): Promise<void> {
+  async quarantine(range: { readonly from: bigint; readonly to: bigint }, reason: string): Promise<void> {
     const { segments } = this.#usableParts();
-    const { health, setAside } = this.#host;
+    const { health, quarantine } = this.#host;
     const from = maxOffset(range.from, segments.localLogStartOffset);
     if (from >= minOffset(range.to, this.logEndOffset)) return;
     // The newest records may be only in memory and in the journal.
@@ -372,7 +372,7 @@ export class PartitionLog implements ReplicaLog {
       const ranges = view.segments
         .filter(({ baseOffset }) => baseOffset < range.to)
         .map(({ location: path, size: to }, index) => ({ path, from: index === 0 ? position : 0, to }));
-      return setAside.add(this, reason, { ranges: ranges.filter((bytes) => bytes.from < bytes.to), keptFor: this.topicId ?? '' });
+      return quarantine.add(this, reason, { ranges: ranges.filter((bytes) => bytes.from < bytes.to), keptFor: this.topicId ?? '' });
     };
     const item = await segments.read(from, copy).catch((error: unknown) => {
       if (error instanceof CorruptLogError) this.markCorrupt(error);

@@ -73,8 +73,8 @@ interface Case {
   readonly offsets: readonly number[] | undefined;
   /** Set if the log is usable, but cannot be read to its end. */
   readonly readError?: string;
-  /** The bytes that are set aside, by the start of their file name. */
-  readonly setAside?: Readonly<Record<string, Buffer | number>>;
+  /** The quarantined bytes, by the start of their file name. */
+  readonly quarantined?: Readonly<Record<string, Buffer | number>>;
   /** Files that no longer exist. */
   readonly gone?: RegExp;
   /** Set if only a start finds it, and not {@link verifyDirectory}. */
@@ -108,19 +108,19 @@ const cases: Record<FindingKind, Case> = {
     after: 'journal',
     change: (s) => s.disk.flipBit('/data/journal.0', 8 * frameBytes + 100),
     offsets: [...all, 6, 7, 8],
-    setAside: { 'journal.0': 60 + batchBytes },
+    quarantined: { 'journal.0': 60 + batchBytes },
   },
   corruptJournal: {
     after: 'journal',
     change: (s) => s.disk.flipBit('/data/journal.0', frameBytes + 100),
     offsets: [0, 1],
-    setAside: { 'journal.0': 7 * frameBytes + 60 + batchBytes },
+    quarantined: { 'journal.0': 7 * frameBytes + 60 + batchBytes },
   },
   outdatedJournal: {
     after: 'journal',
     change: (s) => s.write(0, batchAt(0), batchAt(1, 1)),
     offsets: [0, 1],
-    setAside: { 'journal.0': 9 * frameBytes },
+    quarantined: { 'journal.0': 9 * frameBytes },
     needsStart: true,
   },
   interruptedCreation: {
@@ -133,7 +133,7 @@ const cases: Record<FindingKind, Case> = {
     after: 'kill',
     change: (s) => writeFile(s.world, `/data/new-0/${segment(0)}`, batchAt(0)),
     offsets: all,
-    setAside: { [segment(0)]: batchAt(0) },
+    quarantined: { [segment(0)]: batchAt(0) },
   },
   incompleteCopy: { after: 'kill', change: (s) => s.write(`${segment(0)}.cleaned`, batchAt(1)), offsets: all, gone: /cleaned/ },
   interruptedCompaction: {
@@ -146,13 +146,13 @@ const cases: Record<FindingKind, Case> = {
     after: 'kill',
     change: (s) => s.write(`${segment(4)}.swap`, batchAt(5)),
     offsets: [0, 1, 2, 3, 5],
-    setAside: { [segment(4)]: Buffer.concat([batchAt(4), batchAt(5)]) },
+    quarantined: { [segment(4)]: Buffer.concat([batchAt(4), batchAt(5)]) },
   },
   interruptedTruncation: {
     after: 'kill',
     change: (s) => s.disk.rename(s.path(2), `${s.path(2)}.truncated`),
     offsets: [0, 1],
-    setAside: { [segment(4)]: Buffer.concat([batchAt(4), batchAt(5)]) },
+    quarantined: { [segment(4)]: Buffer.concat([batchAt(4), batchAt(5)]) },
   },
   deletedSegments: {
     after: 'kill',
@@ -165,25 +165,25 @@ const cases: Record<FindingKind, Case> = {
     after: 'kill',
     change: (s) => s.write(4, batchAt(4), batchAt(5), batchAt(6).subarray(0, 65)),
     offsets: all,
-    setAside: { [`${segment(4)}.from-byte-${2 * batchBytes}`]: batchAt(6).subarray(0, 65) },
+    quarantined: { [`${segment(4)}.from-byte-${2 * batchBytes}`]: batchAt(6).subarray(0, 65) },
   },
   damagedEnd: {
     after: 'kill',
     change: (s) => s.write(4, batchAt(4), batchAt(5), batchAt(6).fill('damage', 62)),
     offsets: all,
-    setAside: { [`${segment(4)}.from-byte-${2 * batchBytes}`]: batchAt(6).fill('damage', 62) },
+    quarantined: { [`${segment(4)}.from-byte-${2 * batchBytes}`]: batchAt(6).fill('damage', 62) },
   },
   lostWrite: {
     after: 'kill',
     change: (s) => s.write(7, batchAt(7)),
     offsets: all,
-    setAside: { [segment(7)]: batchAt(7) },
+    quarantined: { [segment(7)]: batchAt(7) },
   },
   shortenedLog: {
     after: 'shutdown',
     change: (s) => s.write(4, batchAt(4), batchAt(5).subarray(0, 65)),
     offsets: [0, 1, 2, 3, 4],
-    setAside: { [segment(4)]: batchAt(5).subarray(0, 65) },
+    quarantined: { [segment(4)]: batchAt(5).subarray(0, 65) },
   },
   compactionGap: {
     after: 'shutdown',
@@ -229,7 +229,7 @@ const cases: Record<FindingKind, Case> = {
       await writeEpochCheckpoint(s.disk, s.path('leader-epoch-checkpoint'), [{ epoch: 0, startOffset: 3n }]);
     },
     offsets: [3, 4, 5],
-    setAside: { [segment(0)]: Buffer.concat([batchAt(0), batchAt(1)]) },
+    quarantined: { [segment(0)]: Buffer.concat([batchAt(0), batchAt(1)]) },
   },
   staleLogStart: { after: 'shutdown', change: (s) => s.setLogStart(3n, { topicId: 'YW5vdGhlci10b3BpYy1pZA', epoch: 0 }), offsets: all },
   uncheckedIndexes: { after: 'shutdown', change: (s) => s.remove(/02\.checksum/), offsets: all },
@@ -275,10 +275,10 @@ test.each(Object.entries(cases) as [FindingKind, Case][])('%s is reported, and h
   const after = snapshot();
   if (action === 'fail') for (const [path, bytes] of before) if (path.endsWith('.log')) expect(after.get(path), path).toEqual(bytes);
   if (expected.gone) expect([...after.keys()].filter((path) => expected.gone!.test(path))).toEqual([]);
-  const setAside = [...after].filter(([path]) => path.includes('-stray/') && !path.endsWith('reason.txt'));
-  expect(setAside.length > 0).toBe(action === 'set aside');
-  for (const [name, content] of Object.entries(expected.setAside ?? {})) {
-    const [, bytes] = setAside.find(([path]) => path.includes(`-stray/${name}`))!;
+  const quarantined = [...after].filter(([path]) => path.includes('-stray/') && !path.endsWith('reason.txt'));
+  expect(quarantined.length > 0).toBe(action === 'quarantine');
+  for (const [name, content] of Object.entries(expected.quarantined ?? {})) {
+    const [, bytes] = quarantined.find(([path]) => path.includes(`-stray/${name}`))!;
     expect(typeof content === 'number' ? bytes.length : bytes).toEqual(content);
   }
   expected.also?.(directory);
@@ -288,13 +288,13 @@ test.each(Object.entries(cases) as [FindingKind, Case][])('%s is reported, and h
   expect(reportsLoss(await openDirectory(world, { config }))).toBe(true);
 });
 
-test.each(['shutdown', 'kill', 'journal'] as const)('recovery finds nothing, and sets nothing aside, after a normal %s', async (end) => {
+test.each(['shutdown', 'kill', 'journal'] as const)('recovery finds nothing, and quarantines nothing, after a normal %s', async (end) => {
   const { world } = await new Stopped('orders').create(end);
   const reported = recordFindings(world);
 
   const directory = await openDirectory(world);
 
-  expect([reported, directory.setAside.items]).toEqual([[], []]);
+  expect([reported, directory.quarantine.items]).toEqual([[], []]);
 });
 
 test('a log whose first segment was removed keeps its log start offset, so that followers keep their records', async () => {
@@ -327,7 +327,7 @@ test('a flushed log that has lost its topic id and the recovery points stays in 
 
   for (const start of [1, 2]) {
     const directory = await openDirectory(stopped.world);
-    expect([start, directory.failedPartitions().length, directory.setAside.items]).toEqual([start, 1, []]);
+    expect([start, directory.failedPartitions().length, directory.quarantine.items]).toEqual([start, 1, []]);
     await directory.checkpoint();
     stopped.world.disk = stopped.disk.restart();
   }
@@ -339,7 +339,7 @@ test('an empty `.swap` file does not destroy the segment with its name', async (
   const stopped = await new Stopped('orders').create('kill');
   stopped.write(`${segment(2)}.swap`);
 
-  const [item] = (await openDirectory(stopped.world)).setAside.items;
+  const [item] = (await openDirectory(stopped.world)).quarantine.items;
 
   expect(stopped.disk.readFile(`${item!.path}/${segment(2)}.from-byte-0`)).toEqual(Buffer.concat([batchAt(2), batchAt(3)]));
 });

@@ -8,7 +8,7 @@ export interface Row {
   readonly found: string;
   readonly means: string;
   /** What happens to the files of a finding. `fail` leaves all files of the partition unchanged, and takes its replica offline. */
-  readonly action: 'keep' | 'delete' | 'set aside' | 'fail';
+  readonly action: 'keep' | 'delete' | 'quarantine' | 'fail';
   /** What else recovery does. */
   readonly besides?: string;
   /** Whether acknowledged records may be missing. The replica then leaves the ISR and the ELR. */
@@ -47,20 +47,20 @@ const rows = {
   tornJournal: {
     found: 'an invalid frame at the end of the journal',
     means: 'a crash has interrupted a write',
-    action: 'set aside',
+    action: 'quarantine',
     isNormal: true,
   },
   corruptJournal: {
     found: 'frames are missing or invalid, and more follow than a crash explains',
     means: 'the journal is corrupt',
-    action: 'set aside',
+    action: 'quarantine',
     besides: 'restore the earlier frames',
     mayLoseRecords: true,
   },
   outdatedJournal: {
     found: 'a log has a higher leader epoch than its missing records in the journal',
     means: 'Apache Kafka has appended to the log since the crash',
-    action: 'set aside',
+    action: 'quarantine',
     mayLoseRecords: true,
   },
 
@@ -74,7 +74,7 @@ const rows = {
   unflushedPartition: {
     found: 'records without topic id and recovery point, after a crash',
     means: 'the partition was never flushed',
-    action: 'set aside',
+    action: 'quarantine',
     isNormal: true,
   },
   incompleteCopy: {
@@ -93,13 +93,13 @@ const rows = {
   unconfirmedCompaction: {
     found: 'a `.swap` file that does not end where a later segment starts',
     means: 'Apache Kafka has written this copy, or it is incomplete',
-    action: 'set aside',
+    action: 'quarantine',
     besides: 'give the copy the name of its originals',
   },
   interruptedTruncation: {
     found: '`.fresh` files, records after a `.truncated` file, or a segment that overlaps with the next one',
     means: 'a crash has interrupted a truncation',
-    action: 'set aside',
+    action: 'quarantine',
     isNormal: true,
   },
   deletedSegments: {
@@ -113,25 +113,25 @@ const rows = {
   tornWrite: {
     found: 'an incomplete batch or zeroed sectors at the end of the log, above the recovery point',
     means: 'a crash has interrupted a write',
-    action: 'set aside',
+    action: 'quarantine',
     isNormal: true,
   },
   damagedEnd: {
     found: 'other invalid bytes there, which the journal cannot replace',
     means: 'the last batch may have become corrupt after its fsync',
-    action: 'set aside',
+    action: 'quarantine',
     mayLoseRecords: true,
   },
   lostWrite: {
     found: 'zeroed sectors or missing offsets before other records, above the recovery point or covered by the journal',
     means: 'a crash has lost an earlier write, and kept a later one',
-    action: 'set aside',
+    action: 'quarantine',
     isNormal: true,
   },
   shortenedLog: {
     found: 'the log ends below its recovery point, or with an incomplete batch after a clean shutdown',
     means: 'flushed records are missing, or the hint is stale',
-    action: 'set aside',
+    action: 'quarantine',
     mayLoseRecords: true,
   },
   compactionGap: {
@@ -197,7 +197,7 @@ const rows = {
   hiddenRecords: {
     found: 'segments below a log start offset without a stamp, which the leader epochs confirm',
     means: 'Apache Kafka has probably deleted the records',
-    action: 'set aside',
+    action: 'quarantine',
     isNormal: true,
   },
   staleLogStart: {

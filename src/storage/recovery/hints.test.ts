@@ -272,7 +272,7 @@ describe.each(['clean stop', 'kill -9'] as const)('with missing or older hint fi
 
       for (const start of [0, 1]) {
         const directory = await openDirectory(world);
-        expect([directory.failedPartitions(), directory.setAside.items]).toEqual([[], []]);
+        expect([directory.failedPartitions(), directory.quarantine.items]).toEqual([[], []]);
         for (const topic of kinds) {
           const log = directory.partition(topic, 0)!;
           const expected = lines.filter((line) => line.startsWith(`${topic} `)).map((line) => line.slice(topic.length + 1));

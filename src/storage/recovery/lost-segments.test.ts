@@ -154,7 +154,7 @@ describe.each(endings)('after a %s', (ending) => {
 
         expect(reported, loss).toContain('shortenedLog');
         expect(bench.directory.lostPartitions, loss).toMatchObject([{ topic: 'orders' }]);
-        expect(bench.directory.setAside.items, `doctor lists the loss: ${loss}`).toMatchObject([{ partition: 'orders-0' }]);
+        expect(bench.directory.quarantine.items, `doctor lists the loss: ${loss}`).toMatchObject([{ partition: 'orders-0' }]);
       }
     });
 

@@ -221,7 +221,7 @@ describe('a replica that Apache Kafka has copied, and whose checkpoints say noth
   });
 });
 
-test('a new log whose first segment was lost in a power failure is set aside, not deleted', async () => {
+test('a new log whose first segment was lost in a power failure is quarantined, not deleted', async () => {
   const world = startWorld();
   const { log } = await createLog(world);
   log.appendAsFollower(batchAt(0n));
@@ -233,7 +233,7 @@ test('a new log whose first segment was lost in a power failure is set aside, no
   const directory = await openDirectory(world);
 
   expect(directory.partition('orders', 0)!.logEndOffset).toBe(0n);
-  expect(world.disk.readFile(`${directory.setAside.items[0]!.path}/${segmentFileName(1n, '.log')}.from-byte-0`)).toEqual(batchAt(1n));
+  expect(world.disk.readFile(`${directory.quarantine.items[0]!.path}/${segmentFileName(1n, '.log')}.from-byte-0`)).toEqual(batchAt(1n));
 });
 
 describe('a base offset that is too high in a compacted log', () => {

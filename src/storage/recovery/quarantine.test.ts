@@ -8,17 +8,17 @@ async function createFile({ disk }: World, content: string): Promise<string> {
   return '/file';
 }
 
-test('files and parts of files that are set aside survive a power failure, and the next start lists them', async () => {
+test('quarantined files and parts of files survive a power failure, and the next start lists them', async () => {
   const world = startWorld();
-  const { setAside } = await openDirectory(world);
+  const { quarantine } = await openDirectory(world);
   await world.disk.replace('/data/other', Buffer.from('whole'));
   const ranges = [{ path: await createFile(world, 'head tail'), from: 5, to: 9 }];
 
-  const item = (await setAside.add(owner, 'a test', { files: ['/data/other'], ranges }))!;
+  const item = (await quarantine.add(owner, 'a test', { files: ['/data/other'], ranges }))!;
 
-  expect(setAside.addedBytes).toBe(9);
+  expect(quarantine.addedBytes).toBe(9);
   world.disk = world.disk.restart();
-  expect((await openDirectory(world)).setAside.items).toEqual([{ ...item, partition: 'orders-0', bytes: 9, reason: 'a test' }]);
+  expect((await openDirectory(world)).quarantine.items).toEqual([{ ...item, partition: 'orders-0', bytes: 9, reason: 'a test' }]);
   world.disk = world.disk.crash('strict');
   expect(world.disk.readFile(`${item.path}/file.from-byte-5`).toString()).toBe('tail');
   expect(world.disk.readFile(`${item.path}/other.from-byte-0`).toString()).toBe('whole');
@@ -28,44 +28,44 @@ test('files and parts of files that are set aside survive a power failure, and t
 test('neither the size limit nor a moved replica removes intact records, also after a restart (C3)', async () => {
   const world = startWorld();
   const ranges = [{ path: await createFile(world, 'records'), from: 0, to: 7 }];
-  await (await openDirectory(world)).setAside.add(owner, 'kept', { ranges, keptFor: 'id' });
+  await (await openDirectory(world)).quarantine.add(owner, 'kept', { ranges, keptFor: 'id' });
   world.disk = world.disk.restart();
-  const { setAside } = await openDirectory(world, { setAsideBytes: 8 });
+  const { quarantine } = await openDirectory(world, { quarantineBytes: 8 });
 
-  for (const reason of ['old', 'new']) await setAside.add(owner, reason, { ranges });
-  expect(setAside.items.map(({ reason }) => reason)).toEqual(['kept', 'new']);
-  setAside.removeItemsOf('orders-0');
-  setAside.removeItemsOf('orders-0', 'id of a later topic');
-  expect(setAside.items.map(({ reason }) => reason)).toEqual(['kept']);
-  setAside.removeItemsOf('orders-0', 'id');
-  expect(setAside.items).toEqual([]);
+  for (const reason of ['old', 'new']) await quarantine.add(owner, reason, { ranges });
+  expect(quarantine.items.map(({ reason }) => reason)).toEqual(['kept', 'new']);
+  quarantine.removeItemsOf('orders-0');
+  quarantine.removeItemsOf('orders-0', 'id of a later topic');
+  expect(quarantine.items.map(({ reason }) => reason)).toEqual(['kept']);
+  quarantine.removeItemsOf('orders-0', 'id');
+  expect(quarantine.items).toEqual([]);
 });
 
 test('above the size limit the oldest directories are removed, but never the newest one or those of Apache Kafka', async () => {
   const world = startWorld();
   const ofKafka = `orders-0.${'0'.repeat(32)}-stray`;
   world.disk.makeDirectory(`/data/${ofKafka}`);
-  const { setAside } = await openDirectory(world, { setAsideBytes: 10 });
+  const { quarantine } = await openDirectory(world, { quarantineBytes: 10 });
   const add = async (bytes: number) => {
-    await setAside.add(owner, 'a test', { files: [await createFile(world, 'x'.repeat(bytes))] });
+    await quarantine.add(owner, 'a test', { files: [await createFile(world, 'x'.repeat(bytes))] });
     await world.clock.advance(1);
-    return setAside.items.map((item) => item.bytes);
+    return quarantine.items.map((item) => item.bytes);
   };
 
   expect([await add(4), await add(5), await add(3), await add(50)]).toEqual([[4], [4, 5], [5, 3], [50]]);
 
-  const newest = setAside.items[0]!.path.slice('/data/'.length);
+  const newest = quarantine.items[0]!.path.slice('/data/'.length);
   expect(world.disk.list('/data').filter((name) => name.endsWith('-stray'))).toEqual([ofKafka, newest]);
 });
 
 test('a directory above the size limit stays until the newer ones exceed the limit', async () => {
   const world = startWorld();
-  const { setAside } = await openDirectory(world, { setAsideBytes: 10 });
+  const { quarantine } = await openDirectory(world, { quarantineBytes: 10 });
   const sizes: number[][] = [];
 
   for (const bytes of [50, 1, 9, 2]) {
-    await setAside.add(owner, 'a test', { files: [await createFile(world, 'x'.repeat(bytes))] });
-    sizes.push(setAside.items.map((item) => item.bytes));
+    await quarantine.add(owner, 'a test', { files: [await createFile(world, 'x'.repeat(bytes))] });
+    sizes.push(quarantine.items.map((item) => item.bytes));
   }
 
   expect(sizes).toEqual([[50], [50, 1], [50, 1, 9], [2]]);
@@ -73,11 +73,11 @@ test('a directory above the size limit stays until the newer ones exceed the lim
 
 test('on a full disk, nothing of an incomplete copy remains', async () => {
   const world = startWorld();
-  const { setAside } = await openDirectory(world);
+  const { quarantine } = await openDirectory(world);
   const ranges = [{ path: await createFile(world, 'x'.repeat(100)), from: 0, to: 100 }];
   world.disk.setFreeBytes(50);
 
-  expect(await setAside.add(owner, 'a test', { ranges })).toBeUndefined();
+  expect(await quarantine.add(owner, 'a test', { ranges })).toBeUndefined();
 
   expect(world.disk.list('/data').filter((name) => name.endsWith('-stray'))).toEqual([]);
 });

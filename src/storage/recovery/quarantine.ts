@@ -4,7 +4,7 @@ import { parseStrayDirectoryName, strayPartitionDirectoryName } from '../format/
 import { ownFiles } from '../format/own-files.ts';
 
 /** Default of log.set.aside.bytes. */
-export const defaultSetAsideBytes = 1024 * 1024 * 1024;
+export const defaultQuarantineBytes = 1024 * 1024 * 1024;
 /** The owner of journal bytes. Apache Kafka accepts only directories that are named after a partition. */
 export const journalOwner = { topic: '__journal', partition: 0 };
 
@@ -13,12 +13,12 @@ const copiedAtOnce = 1024 * 1024;
 const timeDigits = 12;
 
 /** One `-stray` directory. */
-export interface SetAsideItem {
+export interface QuarantineItem {
   readonly path: string;
   /** The partition that the bytes belonged to, such as `orders-3`. */
   readonly partition: string;
   readonly bytes: number;
-  /** Wall clock time at which the bytes were set aside. */
+  /** Wall clock time at which the bytes were quarantined. */
   readonly timeMs: number;
   /** Empty if the disk had no space for it. */
   readonly reason: string;
@@ -39,7 +39,7 @@ export interface Owner {
   readonly partition: number;
 }
 
-export interface SetAsideOptions {
+export interface QuarantineOptions {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly random: Random;
@@ -59,25 +59,25 @@ export interface SetAsideOptions {
  * Above the size limit, the oldest directories are removed, except for kept ones. One that is larger than the limit may be the only copy of a large log.
  * It stays until the newer ones exceed the limit, so that the torn write of the next crash does not remove it.
  */
-export class SetAside {
-  /** Bytes that were set aside since the broker started. */
+export class Quarantine {
+  /** Bytes that were quarantined since the broker started. */
   addedBytes = 0;
-  readonly #options: SetAsideOptions;
-  #items: SetAsideItem[] = [];
+  readonly #options: QuarantineOptions;
+  #items: QuarantineItem[] = [];
 
-  constructor(options: SetAsideOptions) {
+  constructor(options: QuarantineOptions) {
     this.#options = options;
   }
 
   /** Oldest first. Omits the directories that an operator has deleted. */
-  get items(): readonly SetAsideItem[] {
+  get items(): readonly QuarantineItem[] {
     this.#items = this.#items.filter(({ path }) => exists(this.#options.disk, path));
     return this.#items;
   }
 
-  /** Finds the directories of earlier runs. Call this before anything is set aside. */
+  /** Finds the directories of earlier runs. Call this before anything is quarantined. */
   load(): void {
-    this.#items = listSetAside(this.#options.disk, this.#options.path);
+    this.#items = listQuarantine(this.#options.disk, this.#options.path);
     this.#applyLimit();
   }
 
@@ -91,7 +91,7 @@ export class SetAside {
     owner: Owner,
     reason: string,
     { files = [], ranges = [], keptFor }: { files?: readonly string[]; ranges?: readonly ByteRange[]; keptFor?: string },
-  ): Promise<SetAsideItem | undefined> {
+  ): Promise<QuarantineItem | undefined> {
     const { disk } = this.#options;
     const path = `${this.#options.path}/${this.nameFor(owner)}`;
     let moved = 0;
@@ -115,10 +115,10 @@ export class SetAside {
 
   /** Exempts a directory from the size limit. Call this before {@link added}. */
   keep(path: string, topicId: string): void {
-    writeNote(this.#options.disk, `${path}/${ownFiles.setAsideKeep}`, topicId);
+    writeNote(this.#options.disk, `${path}/${ownFiles.quarantineKeep}`, topicId);
   }
 
-  /** Returns an unused name for a directory. To set a whole partition aside, durably rename its directory, then call {@link added}. */
+  /** Returns an unused name for a directory. To quarantine a whole partition, durably rename its directory, then call {@link added}. */
   nameFor({ topic, partition }: Owner): string {
     const { clock, random } = this.#options;
     // The order of the ids stays right if the clock is set back.
@@ -127,10 +127,10 @@ export class SetAside {
   }
 
   /** Logs and counts a directory with a name from {@link nameFor}. */
-  added(path: string, reason: string): SetAsideItem {
+  added(path: string, reason: string): QuarantineItem {
     const { disk, logger } = this.#options;
     const item = { ...readItem(disk, path)!, reason };
-    writeNote(disk, `${path}/${ownFiles.setAsideReason}`, reason);
+    writeNote(disk, `${path}/${ownFiles.quarantineReason}`, reason);
     this.#items.push(item);
     this.addedBytes += item.bytes;
     logger.warn({ partition: item.partition, directory: path, bytes: item.bytes }, `set aside bytes that cannot be used: ${reason}`);
@@ -140,7 +140,7 @@ export class SetAside {
 
   /** Removes what belongs to a deleted partition or a moved replica. @param partition such as `orders-3` */
   removeItemsOf(partition: string, deletedTopicId?: string): void {
-    const isRemoved = (item: SetAsideItem) =>
+    const isRemoved = (item: QuarantineItem) =>
       item.partition === partition && (item.keptFor === undefined || item.keptFor === deletedTopicId);
     for (const item of this.#items) if (isRemoved(item)) this.#options.remove(item.path);
     this.#items = this.#items.filter((item) => !isRemoved(item));
@@ -164,26 +164,32 @@ export class SetAside {
   }
 }
 
-/** Lists what this program has set aside in a data directory, oldest first. Ignores the `-stray` directories of Apache Kafka. */
-export function listSetAside(disk: Disk, dataDirectory: string): SetAsideItem[] {
+/** Lists what this program has quarantined in a data directory, oldest first. Ignores the `-stray` directories of Apache Kafka. */
+export function listQuarantine(disk: Disk, dataDirectory: string): QuarantineItem[] {
   const items = disk.list(dataDirectory).flatMap((name) => readItem(disk, `${dataDirectory}/${name}`) ?? []);
   return items.sort((a, b) => a.timeMs - b.timeMs);
 }
 
-function readItem(disk: Disk, path: string): SetAsideItem | undefined {
+function readItem(disk: Disk, path: string): QuarantineItem | undefined {
   const name = parseStrayDirectoryName(baseName(path));
   const stat = name && disk.stat(path);
   if (!name || stat?.kind !== 'directory') return undefined;
   const timeMs = name.uniqueId.length > timeDigits ? Number.parseInt(name.uniqueId.slice(0, timeDigits), 16) : Math.trunc(stat.modifiedMs);
-  const item: { -readonly [K in keyof SetAsideItem]: SetAsideItem[K] } = { path, partition: name.partition, timeMs, bytes: 0, reason: '' };
+  const item: { -readonly [K in keyof QuarantineItem]: QuarantineItem[K] } = {
+    path,
+    partition: name.partition,
+    timeMs,
+    bytes: 0,
+    reason: '',
+  };
   try {
     for (const file of disk.list(path)) {
-      if (file === ownFiles.setAsideReason) item.reason = disk.readFile(`${path}/${file}`).toString('utf8').trim();
-      else if (file === ownFiles.setAsideKeep) item.keptFor = disk.readFile(`${path}/${file}`).toString('utf8').trim();
+      if (file === ownFiles.quarantineReason) item.reason = disk.readFile(`${path}/${file}`).toString('utf8').trim();
+      else if (file === ownFiles.quarantineKeep) item.keptFor = disk.readFile(`${path}/${file}`).toString('utf8').trim();
       else item.bytes += disk.stat(`${path}/${file}`)?.size ?? 0;
     }
   } catch (error) {
-    // A partition may have been set aside because its directory cannot be read.
+    // A partition may have been quarantined because its directory cannot be read.
     if (!(error instanceof DiskError)) throw error;
   }
   return item;

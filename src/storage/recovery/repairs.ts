@@ -3,14 +3,14 @@ import { CorruptLogError, fsync } from '../format/errors.ts';
 import { partitionDirectoryName } from '../format/file-names.ts';
 import { type Finding, findingRows } from './findings.ts';
 import type { LastRun } from './last-run.ts';
-import { type ByteRange, journalOwner, type Owner, type SetAside } from './quarantine.ts';
+import { type ByteRange, journalOwner, type Owner, type Quarantine } from './quarantine.ts';
 
 const comparedAtOnce = 1024 * 1024;
 
 export interface RepairsOptions {
   readonly disk: Disk;
   readonly logger: Logger;
-  readonly setAside: SetAside;
+  readonly quarantine: Quarantine;
   readonly lastRun: Pick<LastRun, 'markLost' | 'markOutdated'>;
 }
 
@@ -45,7 +45,7 @@ export class Repairs {
       const level = isNormal ? (this.#logged.has(finding.kind) ? 'debug' : 'info') : 'warn';
       this.#logged.add(finding.kind);
       logger[level]({ finding: finding.kind, file: finding.path }, `${finding.detail}: ${means}`);
-      if (action === 'set aside') await this.#setAside(owner, finding);
+      if (action === 'quarantine') await this.#quarantine(owner, finding);
       if (action !== 'keep') await this.#remove(finding);
       if (finding.create) await disk.replace(finding.create.path, finding.create.bytes);
       if (finding.rename) {
@@ -62,14 +62,14 @@ export class Repairs {
     return new CorruptLogError(path, message);
   }
 
-  async #setAside(owner: Owner, { kind, path, detail, files = [], tail, directory }: Finding): Promise<void> {
-    const { disk, logger, setAside } = this.#options;
+  async #quarantine(owner: Owner, { kind, path, detail, files = [], tail, directory }: Finding): Promise<void> {
+    const { disk, logger, quarantine } = this.#options;
     const reason = `${detail}: ${findingRows[kind].means}`;
     if (directory !== undefined) {
-      const stray = `${parentOf(directory)}/${setAside.nameFor(owner)}`;
+      const stray = `${parentOf(directory)}/${quarantine.nameFor(owner)}`;
       disk.rename(directory, stray);
       await this.#syncParentOf(stray);
-      setAside.added(stray, reason);
+      quarantine.added(stray, reason);
     }
     // Empty files and zeros are not data.
     const content = {
@@ -78,7 +78,7 @@ export class Repairs {
     };
     const isEmpty = content.files.length + content.ranges.length === 0;
     // A lost end of a log leaves no bytes. Its directory has only the reason, so that `doctor` reports the loss.
-    if ((isEmpty && kind !== 'shortenedLog') || (await setAside.add(owner, reason, content)) || isEmpty) return;
+    if ((isEmpty && kind !== 'shortenedLog') || (await quarantine.add(owner, reason, content)) || isEmpty) return;
     // The journal must be replayed even on a full disk, so only a log can wait for the next start.
     if (kind === 'shortenedLog' || kind === 'damagedEnd')
       throw new DiskError('ENOSPC', path, `the disk has no space to set aside the end of ${path}`);

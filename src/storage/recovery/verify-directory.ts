@@ -10,7 +10,7 @@ import { inspectInterruptedChanges, inspectMissingTopicId, type PartitionFiles, 
 import { inspectJournal } from './inspect-journal.ts';
 import { inspectLog } from './inspect-log.ts';
 import { LastRun } from './last-run.ts';
-import { listSetAside, type SetAsideItem } from './quarantine.ts';
+import { listQuarantine, type QuarantineItem } from './quarantine.ts';
 
 const indexCacheBytes = 1024 * 1024;
 
@@ -30,7 +30,7 @@ export interface Verification {
   /** Size of the segments that were read. */
   readonly bytes: number;
   readonly findings: readonly Finding[];
-  readonly setAside: readonly SetAsideItem[];
+  readonly quarantined: readonly QuarantineItem[];
 }
 
 /**
@@ -97,7 +97,7 @@ export async function verifyDirectory({ disk: realDisk, clock, path, isCopy = fa
     }
     await clock.scheduler.pause();
   }
-  return { partitions: names.length, bytes, findings, setAside: listSetAside(disk, path) };
+  return { partitions: names.length, bytes, findings, quarantined: listQuarantine(disk, path) };
 }
 
 /** Returns 0 for a directory that cannot be read. Its inspection reports the error. */

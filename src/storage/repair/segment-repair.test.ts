@@ -163,7 +163,7 @@ describe.each(['no stop', ...endings] as const)('a log with damage after %s (S14
     await bench.restart(ending);
 
     expect(await contentOf(bench.log)).toEqual(content.toSpliced(6, 4));
-    expect(bench.directory.setAside.items).toHaveLength(1);
+    expect(bench.directory.quarantine.items).toHaveLength(1);
   });
 
   test.each([

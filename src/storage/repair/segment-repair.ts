@@ -93,7 +93,7 @@ export class SegmentRepair {
         copy.segment.abortedTransactions = segment.abortedTransactions.filter((transaction) => !isGone(transaction));
       }
       await view.wait(() => copy.finish(segment.createdMs));
-      await view.wait(() => this.#setAside(patches));
+      await view.wait(() => this.#quarantine(patches));
       view.assertCurrent();
       ({ synced } = log.replaceSegments(log.segments.view(segment.baseOffset), 1, copy.segment));
     } finally {
@@ -246,14 +246,14 @@ export class SegmentRepair {
   }
 
   /** Keeps the damaged bytes, unless their original batches are back. */
-  async #setAside(patches: readonly Patch[]): Promise<void> {
+  async #quarantine(patches: readonly Patch[]): Promise<void> {
     const { location: path, damage } = this.#segment;
     const originals = patches.filter(({ kind }) => kind === 'original');
     const lost = damage.all.filter((range) => range.originalBytes === range.to - range.from && findUncovered(range, originals).length > 0);
     if (lost.length === 0) return;
     const reason = `${lost.map(describeOffsets).join(', ')} were damaged: ${lost[0]!.fault}`;
     try {
-      const item = await this.#host.setAside.add(this.#log, reason, { ranges: lost.map(({ from, to }) => ({ path, from, to })) });
+      const item = await this.#host.quarantine.add(this.#log, reason, { ranges: lost.map(({ from, to }) => ({ path, from, to })) });
       if (item === undefined) throw new NoSpaceError(path);
     } catch (error) {
       // Bytes that the disk cannot return must not prevent their repair.
