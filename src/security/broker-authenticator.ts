@@ -30,7 +30,7 @@ import {
 } from './broker-messages.ts';
 import type { Admission, JoinRequest } from './certificates/admission.ts';
 import type { ClusterCertificates } from './certificates/cluster-certificates.ts';
-import { ClaimQuestions, type ClaimQuestionsOptions } from './claim-questions.ts';
+import { ClaimQuestions, type ClaimQuestionsOptions } from './identity-questions.ts';
 
 /** Maximum number of claimed addresses to which this broker connects at the same time. Clients can claim any address. */
 const maxPendingAddresses = 64;
