@@ -72,15 +72,15 @@ export function assignCooperativeSticky(
  * owner.
  */
 function findOwners(members: readonly AssignableMember[]): Map<string, string> {
-  const claims = new Map<string, { memberId: string; generationId: number }[]>();
+  const reports = new Map<string, { memberId: string; generationId: number }[]>();
   for (const { memberId, generationId, ownedPartitions } of members)
     for (const { topic, partitions } of ownedPartitions)
       for (const partition of partitions) {
         const partitionKey = `${topic}/${partition}`;
-        claims.set(partitionKey, [...(claims.get(partitionKey) ?? []), { memberId, generationId }]);
+        reports.set(partitionKey, [...(reports.get(partitionKey) ?? []), { memberId, generationId }]);
       }
   const owners = new Map<string, string>();
-  for (const [partitionKey, all] of claims) {
+  for (const [partitionKey, all] of reports) {
     const latest = Math.max(...all.map(({ generationId }) => generationId));
     const [first, ...others] = all.filter(({ generationId }) => generationId === latest);
     if (others.length === 0) owners.set(partitionKey, first!.memberId);

@@ -51,7 +51,7 @@ test('a restarted broker is authenticated with its new secret', async () => {
   expect(await restarted.connectTo(second)).toBe('Broker:1');
 });
 
-test('a client that claims the address of a broker is rejected, because the broker denies the claim', async () => {
+test('a client that claims the address of a broker is rejected, because the broker denies it', async () => {
   const [, second] = [await startBroker(1), await startBroker(2)];
   const impostor = await startBroker(1, { host: 'elsewhere', advertised: { host: 'host-1', port: 9092 } });
 
@@ -62,17 +62,17 @@ test.each([
   { where: 'in the metadata', isPeer: false, saysId: 99 },
   { where: 'in the metadata, and that says it is the receiver,', isPeer: false, saysId: 2 },
   { where: 'in --peers', isPeer: true, saysId: 99 },
-])('a stranger whose address is $where cannot replay the claim of a broker', async ({ isPeer, saysId }) => {
+])('a stranger whose address is $where cannot replay the asserted identity of a broker', async ({ isPeer, saysId }) => {
   const stranger = await startBroker(saysId, { host: 'elsewhere' });
   const [first, second] = [await startBroker(1, { peers: isPeer ? [stranger.address] : [] }), await startBroker(2)];
   registered.set(1, first.address).set(2, second.address).set(99, stranger.address);
   await first.connectTo(stranger).catch(() => {});
-  const claim = JSON.parse(stranger.received.find((message) => message.includes('"secret"'))!);
+  const identity = JSON.parse(stranger.received.find((message) => message.includes('"secret"'))!);
   const connection = { remote: stranger.address, listener: plaintextListener } as ClientConnection;
 
   for (const { authenticator } of [second, first])
     for (const address of [first.address, stranger.address]) {
-      const replay = authenticator.authenticate(Buffer.from(JSON.stringify({ ...claim, address })), connection);
+      const replay = authenticator.authenticate(Buffer.from(JSON.stringify({ ...identity, address })), connection);
       await expect(world.finish(replay)).rejects.toThrow(/has not opened the connection|broker 1 is running at/);
     }
 });
@@ -110,7 +110,7 @@ test('a broker with ACLs accepts a peer that claims the address of another liste
 test('clients that claim to be a broker do not delay the authentication of that broker', async () => {
   const [first, second] = [await startBroker(1), await startBroker(2)];
   const connection = { remote: { host: 'client', port: 1 }, listener: plaintextListener } as ClientConnection;
-  const claims = Array.from({ length: 2_500 }, (_, index) => {
+  const attempts = Array.from({ length: 2_500 }, (_, index) => {
     const message = { brokerId: 1, secret: `${index}`.padStart(43, 'x'), address: first.address };
     return second.authenticator.authenticate(Buffer.from(JSON.stringify(message)), connection).catch((error: Error) => error.message);
   });
@@ -119,13 +119,13 @@ test('clients that claim to be a broker do not delay the authentication of that 
   const principal = await first.connectTo(second);
 
   expect(principal).toBe('Broker:1');
-  expect(new Set(await world.finish(Promise.all(claims)))).toEqual(
+  expect(new Set(await world.finish(Promise.all(attempts)))).toEqual(
     new Set([expect.stringContaining('has not opened the connection: host-1:9092 leads to another process')]),
   );
   expect(first.accepted() - began).toBeLessThan(6);
 });
 
-test('a client that cannot listen on its claimed address is rejected', async () => {
+test('a client that cannot listen on its asserted address is rejected', async () => {
   const broker = await startBroker(2);
   const client = await startBroker(1, { host: 'elsewhere', advertised: { host: 'elsewhere', port: 1 } });
 

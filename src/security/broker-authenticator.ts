@@ -21,27 +21,27 @@ import {
   usesTls,
 } from '#transport';
 import {
-  type BrokerClaim,
+  type AssertedIdentity,
   type BrokerName,
-  type ClaimQuestion,
   decodeBrokerMessage,
   encodeBrokerMessage,
   hashSecret,
+  type IdentityQuestion,
 } from './broker-messages.ts';
 import type { Admission, JoinRequest } from './certificates/admission.ts';
 import type { ClusterCertificates } from './certificates/cluster-certificates.ts';
-import { ClaimQuestions, type ClaimQuestionsOptions } from './identity-questions.ts';
+import { IdentityQuestions, type IdentityQuestionsOptions } from './identity-questions.ts';
 
-/** Maximum number of claimed addresses to which this broker connects at the same time. Clients can claim any address. */
+/** Maximum number of asserted addresses to which this broker connects at the same time. Clients can assert any address. */
 const maxPendingAddresses = 64;
-const maxConfirmedClaims = 1_000;
+const maxConfirmedIdentities = 1_000;
 /** A warning is logged only if a broker is unreachable for this time. A broker that starts on a busy machine may not respond at first. */
 const unreachableWarningDelayMs = 10_000;
 const maxUnreachableBrokers = 1_000;
 /** The extended key usages serverAuth and anyExtendedKeyUsage. */
 const serverKeyUsages = ['1.3.6.1.5.5.7.3.1', '2.5.29.37.0'];
 
-export interface BrokerAuthenticatorOptions extends ClaimQuestionsOptions {
+export interface BrokerAuthenticatorOptions extends IdentityQuestionsOptions {
   readonly log: Logger;
   /** Names of the listeners that brokers use among themselves. No other listener offers the mechanism of brokers. */
   readonly listeners: ReadonlySet<string>;
@@ -59,13 +59,13 @@ export interface BrokerAuthenticatorOptions extends ClaimQuestionsOptions {
    */
   readonly requiresKnownAddress?: boolean;
   /**
-   * Whether to accept a claim on a listener without logins as it is. A node that is only a controller may be unable to call a broker back,
+   * Whether to accept an asserted identity on a listener without logins as it is. A node that is only a controller may be unable to call a broker back,
    * because it has neither the certificates nor the settings of the brokers' listeners. Default: false.
    */
   needsNoCallBack?(brokerId: number, connection: ClientConnection): boolean;
   /** The addresses of a broker in the metadata and in the voter set. */
   addressesOf(brokerId: number): readonly Address[];
-  /** With the cluster's own CA (`--secure`), only its certificates prove a claim on a connection with TLS. */
+  /** With the cluster's own CA (`--secure`), only its certificates prove an identity on a connection with TLS. */
   readonly certificates?: Pick<ClusterCertificates, 'acceptBroker'> | undefined;
   /** Admits new brokers that have a join token. */
   readonly admission?: Admission | undefined;
@@ -74,7 +74,7 @@ export interface BrokerAuthenticatorOptions extends ClaimQuestionsOptions {
 /** The response to a message of the mechanism of brokers. */
 export interface BrokerResponse {
   readonly authBytes: Buffer;
-  /** Set if a claim still needs a login as its proof. */
+  /** Set if an asserted identity still needs a login as its proof. */
   readonly login?: RequiredLogin;
 }
 
@@ -82,46 +82,46 @@ export interface BrokerResponse {
 export interface RequiredLogin {
   readonly mechanism: string;
   /**
-   * Checks the user who has logged in, and returns the principal of the claimed broker.
+   * Checks the user who has logged in, and returns the principal of the asserted broker.
    * @throws KafkaError SASL_AUTHENTICATION_FAILED if the user is not a broker
    */
   accept(user: Principal): Principal;
   /**
-   * Finds a known address of brokers that confirms the claim. That proves nothing, but it tells the login of a broker from the guesses of
+   * Finds a known address of brokers that confirms the identity. That proves nothing, but it tells the login of a broker from the guesses of
    * a stranger on the same machine.
    */
   findSender(): Promise<Address | undefined>;
 }
 
 /**
- * Authenticates other brokers of the cluster. A connecting broker claims an id and an address. The listener decides what proves the claim:
+ * Authenticates other brokers of the cluster. A connecting broker asserts an id and an address. The listener decides what proves them:
  * - With `ssl.client.auth`, the certificate of a broker.
  * - With SASL, the login of a broker.
- * - On a listener without logins, a call-back. This broker connects to the claimed address, and asks whether the secret in the claim was
- *   sent from there to this broker. That only proves that the claimant can listen on the address, so it never replaces a certificate or a
+ * - On a listener without logins, a call-back. This broker connects to the asserted address, and asks whether the secret was
+ *   sent from there to this broker. That only proves that the sender can listen on the address, so it never replaces a certificate or a
  *   login.
  *
  * See docs/internals/security.md.
  */
 export class BrokerAuthenticator {
   readonly #options: BrokerAuthenticatorOptions;
-  readonly #questions: ClaimQuestions;
+  readonly #questions: IdentityQuestions;
   /** Asks peers for their ids. It has its own queue, because the answers to other questions wait for it. */
-  readonly #idQuestions: ClaimQuestions;
+  readonly #idQuestions: IdentityQuestions;
   /** Connections that have selected the SASL mechanism of brokers. */
   readonly #selected = new WeakSet<ClientConnection>();
-  /** Confirmed claims, by broker id and hash of the secret. */
-  readonly #confirmed = new BoundedMap<string, BrokerClaim>(maxConfirmedClaims);
+  /** Confirmed identities, by broker id and hash of the secret. */
+  readonly #confirmed = new BoundedMap<string, AssertedIdentity>(maxConfirmedIdentities);
   readonly #pending = new InFlight<void>();
-  /** Monotonic time of the first failed attempt to reach a broker that has claimed an id, by broker id. */
+  /** Monotonic time of the first failed attempt to reach a broker that has asserted an id, by broker id. */
   readonly #unreachableSince = new BoundedMap<number, number>(maxUnreachableBrokers);
   readonly #refusals: LogLimiter;
 
   constructor(options: BrokerAuthenticatorOptions) {
     this.#options = options;
     this.#refusals = new LogLimiter(options.clock);
-    this.#questions = new ClaimQuestions(options);
-    this.#idQuestions = new ClaimQuestions(options);
+    this.#questions = new IdentityQuestions(options);
+    this.#idQuestions = new IdentityQuestions(options);
   }
 
   /** Handles the mechanism in a SaslHandshake request. Returns false if it is not the mechanism of brokers, or if the listener is only for clients. */
@@ -136,7 +136,7 @@ export class BrokerAuthenticator {
   }
 
   /**
-   * Handles the bytes of a SaslAuthenticate request. After a proven claim, the connection has the principal of the broker.
+   * Handles the bytes of a SaslAuthenticate request. Once its identity is proven, the connection has the principal of the broker.
    * @throws KafkaError SASL_AUTHENTICATION_FAILED
    */
   async authenticate(bytes: Buffer, connection: ClientConnection): Promise<BrokerResponse> {
@@ -159,7 +159,7 @@ export class BrokerAuthenticator {
   /** Whether a broker has this address, according to the metadata, the voter set or its authentication. */
   isAddressOf(brokerId: number, address: Address): boolean {
     if (this.#options.addressesOf(brokerId).some((known) => isSameAddress(known, address))) return true;
-    return [...this.#confirmed.values()].some((claim) => claim.brokerId === brokerId && isSameAddress(claim.address, address));
+    return [...this.#confirmed.values()].some((identity) => identity.brokerId === brokerId && isSameAddress(identity.address, address));
   }
 
   /** Responds to a new broker with its certificate and the addresses of the cluster. @throws KafkaError SASL_AUTHENTICATION_FAILED */
@@ -169,7 +169,7 @@ export class BrokerAuthenticator {
     return encodeBrokerMessage(await admission.admit(request, remote.host));
   }
 
-  async #answer({ secretHashes, receiver }: ClaimQuestion): Promise<Buffer> {
+  async #answer({ secretHashes, receiver }: IdentityQuestion): Promise<Buffer> {
     const { brokerId, credentials } = this.#options;
     const created = new Set(secretHashes.filter((hash) => credentials.receiverOf(hash) !== undefined));
     const confirmed: string[] = [];
@@ -189,9 +189,9 @@ export class BrokerAuthenticator {
     return answer?.brokerId === brokerId;
   }
 
-  #isOwnConnection(claim: BrokerClaim): boolean {
+  #isOwnConnection(identity: AssertedIdentity): boolean {
     const { brokerId, credentials } = this.#options;
-    return claim.brokerId === brokerId && credentials.isOwnConnectionSecret(hashSecret(claim.secret));
+    return identity.brokerId === brokerId && credentials.isOwnConnectionSecret(hashSecret(identity.secret));
   }
 
   #hasNoLogins({ listener }: ClientConnection): boolean {
@@ -200,8 +200,8 @@ export class BrokerAuthenticator {
     );
   }
 
-  /** @throws KafkaError SASL_AUTHENTICATION_FAILED if the cluster has its own CA, so that nothing else can prove the claim */
-  #hasBrokerCertificate({ brokerId }: BrokerClaim, connection: ClientConnection): boolean {
+  /** @throws KafkaError SASL_AUTHENTICATION_FAILED if the cluster has its own CA, so that nothing else can prove the identity */
+  #hasBrokerCertificate({ brokerId }: AssertedIdentity, connection: ClientConnection): boolean {
     const { certificateUser, listener, peerCertificate } = connection;
     const { certificates, credentials, superUsers } = this.#options;
     if (!usesTls(listener)) return false;
@@ -222,52 +222,53 @@ export class BrokerAuthenticator {
     return allowsAllUsers || superUsers?.has(`User:${user}`) === true;
   }
 
-  /** @throws KafkaError SASL_AUTHENTICATION_FAILED if the listener has no logins, or the claim offers none */
-  #requireLogin(claim: BrokerClaim, connection: ClientConnection): BrokerResponse {
+  /** @throws KafkaError SASL_AUTHENTICATION_FAILED if the listener has no logins, or the broker offers none */
+  #requireLogin(identity: AssertedIdentity, connection: ClientConnection): BrokerResponse {
     const { listener } = connection;
-    if (!usesSasl(listener) || !Object.hasOwn(claim.logins, listener.name))
+    if (!usesSasl(listener) || !Object.hasOwn(identity.logins, listener.name))
       throw refusal(explainMissingProof(connection, this.#options.credentials.logins.has(listener.name)));
     const accept = (user: Principal): Principal => {
       if (user.name !== this.#options.credentials.logins.get(listener.name)?.account?.user && !this.#hasFullAccess(user.name)) {
         const error = refusal(`the user ${user.name} is not a broker. If it is, add User:${user.name} to super.users`);
-        this.#logRefusal(claim, connection, error);
+        this.#logRefusal(identity, connection, error);
         throw error;
       }
-      this.#confirmed.set(keyOf(claim), claim);
-      return brokerPrincipal(claim.brokerId);
+      this.#confirmed.set(keyOf(identity), identity);
+      return brokerPrincipal(identity.brokerId);
     };
-    const login = { mechanism: claim.logins[listener.name]!, accept, findSender: () => this.#findSender(claim) };
+    const login = { mechanism: identity.logins[listener.name]!, accept, findSender: () => this.#findSender(identity) };
     return { authBytes: encodeBrokerMessage({ listener: listener.name }), login };
   }
 
-  #findSender({ brokerId, secret }: BrokerClaim): Promise<Address | undefined> {
+  #findSender({ brokerId, secret }: AssertedIdentity): Promise<Address | undefined> {
     const secretHash = hashSecret(secret);
     const answers = [...this.#options.addressesOf(brokerId), ...this.#options.peers].map(async (address) => {
       const { answer } = await this.#questions.ask(this.#peerAt(address, brokerId), secretHash);
-      if (answer?.brokerId !== brokerId || !answer.confirmed.includes(secretHash)) throw refusal('this address has not sent the claim');
+      if (answer?.brokerId !== brokerId || !answer.confirmed.includes(secretHash))
+        throw refusal('this address has not asserted the identity');
       return address;
     });
     return Promise.any(answers).catch(ignoreError);
   }
 
-  /** @throws KafkaError SASL_AUTHENTICATION_FAILED if the broker at the claimed address did not make the claim */
-  async #verifyByCallBack(claim: BrokerClaim, { remote }: ClientConnection): Promise<void> {
-    const secretHash = hashSecret(claim.secret);
-    const key = keyOf(claim);
+  /** @throws KafkaError SASL_AUTHENTICATION_FAILED if the broker at the asserted address did not assert the identity */
+  async #verifyByCallBack(identity: AssertedIdentity, { remote }: ClientConnection): Promise<void> {
+    const secretHash = hashSecret(identity.secret);
+    const key = keyOf(identity);
     if (this.#confirmed.has(key)) return;
-    await this.#pending.join(() => this.#confirm(claim, secretHash, remote), key);
-    this.#confirmed.set(keyOf(claim), claim);
+    await this.#pending.join(() => this.#confirm(identity, secretHash, remote), key);
+    this.#confirmed.set(keyOf(identity), identity);
   }
 
-  async #confirm(claim: BrokerClaim, secretHash: string, remote: Address): Promise<void> {
-    const { brokerId, address } = claim;
+  async #confirm(identity: AssertedIdentity, secretHash: string, remote: Address): Promise<void> {
+    const { brokerId, address } = identity;
     const { brokerId: ownId, credentials, peers } = this.#options;
     if (brokerId === ownId && (await this.#hasSent(secretHash, { brokerId, address: credentials.advertised }))) return;
     const known = this.#options.addressesOf(brokerId);
     if (![...known, ...peers].some((other) => isSameAddress(other, address))) {
       if (this.#options.requiresKnownAddress) {
-        // `peers` may contain the controller listener of the broker, whereas the claim names its inter-broker listener.
-        if ((await this.#findSender(claim)) !== undefined) return;
+        // `peers` may contain the controller listener of the broker, whereas the asserted identity names its inter-broker listener.
+        if ((await this.#findSender(identity)) !== undefined) return;
         throw refusal(
           'this broker has ACLs, so it accepts brokers without a login only from known addresses: add the address to controller.quorum.voters or --peers',
         );
@@ -283,7 +284,7 @@ export class BrokerAuthenticator {
     const peer = this.#peerAt(address, brokerId);
     const { answer, error } = await this.#questions.ask(peer, secretHash);
     const hasNoAddress = error?.problem === 'unknown host' || error?.problem === 'failed lookup';
-    if (hasNoAddress && (await this.#confirmsWithoutName(claim, peer, remote))) return;
+    if (hasNoAddress && (await this.#confirmsWithoutName(identity, peer, remote))) return;
     if (answer === undefined)
       throw new UnreachableError(`broker ${ownId} cannot connect back to ${address.host}:${address.port}: ${explainUnreachable(error)}`);
     if (answer.brokerId !== brokerId || !answer.confirmed.includes(secretHash))
@@ -294,9 +295,9 @@ export class BrokerAuthenticator {
 
   /**
    * Asks a member of the cluster at its IP address. Kubernetes may publish its name only after it is ready, and it needs the others for that.
-   * This grants nothing new: without `requiresKnownAddress`, the claim could have named the IP address itself.
+   * This grants nothing new: without `requiresKnownAddress`, the broker could have asserted the IP address itself.
    */
-  async #confirmsWithoutName({ listensOn, secret }: BrokerClaim, peer: Peer, remote: Address): Promise<boolean> {
+  async #confirmsWithoutName({ listensOn, secret }: AssertedIdentity, peer: Peer, remote: Address): Promise<boolean> {
     // A new broker with a mistyped name must not join, because nobody could reach it.
     if (peer.id === 'anyone' || this.#options.requiresKnownAddress || this.#questions.pendingAddresses >= maxPendingAddresses) return false;
     const isSpecific = isIpAddress(listensOn.host) && !['0.0.0.0', '::'].includes(listensOn.host);
@@ -310,7 +311,7 @@ export class BrokerAuthenticator {
     return { id: this.#options.addressesOf(brokerId).some((known) => isSameAddress(known, address)) ? brokerId : 'anyone', address };
   }
 
-  #logRefusal({ brokerId, address }: BrokerClaim, { remote }: ClientConnection, error: Error): void {
+  #logRefusal({ brokerId, address }: AssertedIdentity, { remote }: ClientConnection, error: Error): void {
     const { log } = this.#options;
     if (error instanceof UnreachableError && !this.#isUnreachableForLong(brokerId)) return;
     if (!this.#refusals.admit(remote.host)) return;
@@ -348,11 +349,11 @@ function explainUnreachable(error: AddressError | undefined): string {
   return error.problem === 'unknown host' ? `${error.message} (${unknownHostAdvice})` : error.message;
 }
 
-function keyOf({ brokerId, secret }: BrokerClaim): string {
+function keyOf({ brokerId, secret }: AssertedIdentity): string {
   return `${brokerId} ${hashSecret(secret)}`;
 }
 
-/** The broker at a claimed address did not respond. */
+/** The broker at an asserted address did not respond. */
 class UnreachableError extends KafkaError {
   constructor(reason: string) {
     super('SASL_AUTHENTICATION_FAILED', reason);

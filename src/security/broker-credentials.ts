@@ -16,7 +16,7 @@ export interface BrokerCredentialsOptions {
 }
 
 /**
- * Authenticates the connections of this broker to other brokers. It claims a broker id, and logs in if the other broker asks for that. Each
+ * Authenticates the connections of this broker to other brokers. It asserts a broker id, and logs in if the other broker asks for that. Each
  * address gets its own random secret. Secrets exist only in memory, and a restarted broker creates new ones.
  */
 export class BrokerCredentials implements SaslClient {
@@ -37,7 +37,7 @@ export class BrokerCredentials implements SaslClient {
   }
 
   /**
-   * Sets the address at which other brokers can ask this broker about its claims. Call this before the first connection.
+   * Sets the address at which other brokers can ask this broker to confirm its identity. Call this before the first connection.
    * @param listensOn where they can ask while the advertised name does not resolve
    */
   advertise(address: Address, listensOn = address): void {
@@ -45,7 +45,7 @@ export class BrokerCredentials implements SaslClient {
     this.#advertised = address;
   }
 
-  /** The address at which other brokers can ask this broker about its claims. */
+  /** The address at which other brokers can ask this broker to confirm its identity. */
   get advertised(): Address {
     return this.#advertised!;
   }
@@ -54,7 +54,7 @@ export class BrokerCredentials implements SaslClient {
     let login: SaslExchange | undefined;
     return {
       next: (challenge) => {
-        if (challenge === undefined) return this.#claimFor(broker);
+        if (challenge === undefined) return this.#identityFor(broker);
         if (login !== undefined) return login.next(challenge);
         login = this.#requestedLogin(challenge, broker, usesTls)?.sasl.start(broker);
         return login?.next(undefined);
@@ -73,7 +73,7 @@ export class BrokerCredentials implements SaslClient {
     return secret !== undefined && hashSecret(secret) === secretHash;
   }
 
-  #claimFor(broker: Address): Buffer {
+  #identityFor(broker: Address): Buffer {
     const { brokerId, random } = this.#options;
     let secret = this.#secrets.get(keyOf(broker));
     if (secret === undefined) {
@@ -86,7 +86,7 @@ export class BrokerCredentials implements SaslClient {
   }
 
   /**
-   * Returns the login that the response to a claim asks for; undefined if the other broker has accepted the claim.
+   * Returns the login that the other broker asks for; undefined if it has accepted the asserted identity.
    * @throws KafkaError SASL_AUTHENTICATION_FAILED
    */
   #requestedLogin(response: Buffer, broker: Address, usesTls: boolean): BrokerLogin | undefined {

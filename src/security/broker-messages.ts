@@ -11,7 +11,7 @@ export interface BrokerName {
 }
 
 /** The first message on a connection between brokers: who connects, and from which advertised address. */
-export interface BrokerClaim extends BrokerName {
+export interface AssertedIdentity extends BrokerName {
   /** Random secret of the connecting broker. It uses a different secret for each address. */
   readonly secret: string;
   /** The host and port on which the connecting broker listens. The host may be a wildcard. */
@@ -20,20 +20,20 @@ export interface BrokerClaim extends BrokerName {
   readonly logins: Readonly<Record<string, string>>;
 }
 
-/** Response to a claim that needs a login as its proof. The messages of the login follow. */
+/** Response to an asserted identity that needs a login as its proof. The messages of the login follow. */
 export interface LoginRequest {
   /** Name of the listener that has accepted the connection. */
   readonly listener: string;
 }
 
 /** Asks the broker at an address which of these secrets it has sent to the receiver. Contains only their hashes. */
-export interface ClaimQuestion {
+export interface IdentityQuestion {
   /** The broker that has received the secrets, and asks. */
   readonly receiver: BrokerName;
   readonly secretHashes: readonly string[];
 }
 
-export interface ClaimAnswer {
+export interface IdentityAnswer {
   /** Id of the broker that responds. */
   readonly brokerId: number;
   /** The hashes of the secrets that this broker has sent to the receiver. */
@@ -45,13 +45,13 @@ export function hashSecret(secret: string): string {
 }
 
 export function encodeBrokerMessage(
-  message: BrokerClaim | LoginRequest | ClaimQuestion | ClaimAnswer | JoinRequest | JoinResponse,
+  message: AssertedIdentity | LoginRequest | IdentityQuestion | IdentityAnswer | JoinRequest | JoinResponse,
 ): Buffer {
   return Buffer.from(JSON.stringify(message));
 }
 
 /** @throws KafkaError SASL_AUTHENTICATION_FAILED */
-export function decodeBrokerMessage(bytes: Buffer): BrokerClaim | ClaimQuestion | JoinRequest {
+export function decodeBrokerMessage(bytes: Buffer): AssertedIdentity | IdentityQuestion | JoinRequest {
   const {
     secretHashes,
     receiver,
@@ -84,7 +84,7 @@ export function decodeLoginRequest(bytes: Buffer): LoginRequest {
 }
 
 /** @throws KafkaError SASL_AUTHENTICATION_FAILED */
-export function decodeClaimAnswer(bytes: Buffer): ClaimAnswer {
+export function decodeIdentityAnswer(bytes: Buffer): IdentityAnswer {
   const { brokerId, confirmed } = parseObject(bytes);
   if (!isBrokerId(brokerId) || !isTextArray(confirmed)) throw invalidMessage();
   return { brokerId, confirmed };

@@ -4,19 +4,19 @@ import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
 import { type AddressError, addressErrorOf, BrokerClient, type Peer, type TlsChoices } from '#transport';
 import type { BrokerCredentials } from './broker-credentials.ts';
-import { type ClaimAnswer, decodeClaimAnswer, encodeBrokerMessage } from './broker-messages.ts';
+import { decodeIdentityAnswer, encodeBrokerMessage, type IdentityAnswer } from './broker-messages.ts';
 
 const questionTimeoutMs = 3_000;
 const maxHashesPerQuestion = 1_000;
 
 /** Without an answer, no broker accepts questions at the address, or it did not respond in time. */
 export interface QuestionResult {
-  readonly answer?: ClaimAnswer;
+  readonly answer?: IdentityAnswer;
   /** Set if DNS has failed, or has led to another broker. */
   readonly error?: AddressError | undefined;
 }
 
-export interface ClaimQuestionsOptions {
+export interface IdentityQuestionsOptions {
   readonly brokerId: number;
   readonly credentials: BrokerCredentials;
   readonly network: Network;
@@ -32,16 +32,16 @@ interface Question {
 
 /**
  * Asks brokers whether they have sent secrets to this broker. Sends one question at a time to each address. The next question contains all secrets that
- * arrived in the meantime, so that false claims of clients do not delay the authentication of brokers.
+ * arrived in the meantime, so that false identities of clients do not delay the authentication of brokers.
  */
-export class ClaimQuestions {
-  readonly #options: ClaimQuestionsOptions;
+export class IdentityQuestions {
+  readonly #options: IdentityQuestionsOptions;
   /** The last question to each address, sent or not. */
   readonly #last = new Map<string, Question>();
   /** Questions that are not sent yet. */
   readonly #unsent = new Set<Question>();
 
-  constructor(options: ClaimQuestionsOptions) {
+  constructor(options: IdentityQuestionsOptions) {
     this.#options = options;
   }
 
@@ -51,7 +51,7 @@ export class ClaimQuestions {
   }
 
   /**
-   * @param peer needs an id only if the address is known to belong to that broker. Each id has its own queue, and clients can claim any id.
+   * @param peer needs an id only if the address is known to belong to that broker. Each id has its own queue, and clients can assert any id.
    * @param secretHash omit it to ask only for the id of the broker
    * @param via an IP address to connect to instead of the address of `peer`. A certificate must still have the name of `peer`.
    */
@@ -101,7 +101,7 @@ export class ClaimQuestions {
         client.send(to, saslHandshake, { mechanism: brokerMechanism }),
         client.send(to, saslAuthenticate, { authBytes: encodeBrokerMessage({ secretHashes, receiver }) }),
       ]);
-      return errorCode === 'NONE' ? { answer: decodeClaimAnswer(authBytes) } : {};
+      return errorCode === 'NONE' ? { answer: decodeIdentityAnswer(authBytes) } : {};
     } catch (error) {
       if (error instanceof NetworkError || error instanceof KafkaError) return { error: addressErrorOf(error) };
       throw error;

@@ -200,7 +200,7 @@ export class Admission {
   }
 
   /** Like {@link authenticate}, for a client that wants to be served now. If it returns false, the caller must close the connection. */
-  claimPlace(): boolean {
+  takePlace(): boolean {
     const exceeded = this.authenticate();
     if (exceeded !== undefined) this.#places.options.onRefused(this.connection.remote, exceeded);
     return exceeded === undefined;

@@ -56,7 +56,7 @@ export class HttpConnection {
   /** Called for each request with a valid login. Returns false if the listener has no place for another connection. */
   logIn(login: LiveLogin): boolean {
     this.#login = login;
-    return this.#admission.claimPlace();
+    return this.#admission.takePlace();
   }
 
   /**

@@ -241,7 +241,7 @@ export class KafkaServer {
   #handleRequest(frame: Buffer, connection: ServerConnection, hold: RequestHold): ResponseOrPromise {
     const { admission } = connection;
     const needsPlace = !admission.hasPlace && admission.isAuthenticated && !loginApis.has(frame.readInt16BE(0));
-    return needsPlace && !admission.claimPlace() ? 'close' : this.#options.onRequest(frame, connection, hold);
+    return needsPlace && !admission.takePlace() ? 'close' : this.#options.onRequest(frame, connection, hold);
   }
 
   #countRefusal(remote: Address, reason: string): void {

@@ -110,14 +110,14 @@ test.each([
 });
 
 describe('a second connection between two brokers', () => {
-  const claim: SaslClient = {
+  const identity: SaslClient = {
     mechanism: 'TEST',
     isInterBroker: true,
-    start: () => ({ next: (answer) => (answer ? undefined : Buffer.from('claim')) }),
+    start: () => ({ next: (answer) => (answer ? undefined : Buffer.from('identity')) }),
   };
 
   async function connect() {
-    const { client, network } = createClient({ sasl: claim });
+    const { client, network } = createClient({ sasl: identity });
     const first = client.send(brokerAddress, heartbeat, heartbeatRequest, { channel: 'first' });
     const peer = await acceptAndNegotiate(network, versions);
     acceptLogin(peer, await peer.all());

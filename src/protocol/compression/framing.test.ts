@@ -90,9 +90,9 @@ test('the size limit applies to the total size of all snappy blocks', () => {
 });
 
 test('decompress rejects a snappy block with an impossible size before it allocates memory', () => {
-  const claim = Buffer.from([0xff, 0xff, 0xff, 0xff, 0x07, 1, 2, 3]); // a length field of 2 GiB, but only three bytes of data
+  const header = Buffer.from([0xff, 0xff, 0xff, 0xff, 0x07, 1, 2, 3]); // a length field of 2 GiB, but only three bytes of data
 
-  expect(() => decompressSnappy(claim, 2 ** 31)).toThrow(/cannot decompress to 2147483647/);
+  expect(() => decompressSnappy(header, 2 ** 31)).toThrow(/cannot decompress to 2147483647/);
 });
 
 test.each([

@@ -35,12 +35,12 @@ export class TopicRegistry implements BuiltInRegistry {
 
   /** The last record of the topic is then ours. These records also keep the ids that the other registry has deleted. */
   takeOver() {
-    const claim = ({ state }: Core) => {
+    const markAsOurs = ({ state }: Core) => {
       const contexts = [...new Set([defaultContext, ...state.contextsWithDeletedId()])];
       const records = contexts.map((context) => ({ type: 'HIGHEST_ID', context, id: state.highestId(context) }) as const);
       return { records: this.#store.explainReadOnly() === undefined ? [] : records, result: undefined };
     };
-    return this.#store.write(atOnce(claim), { takesOver: true });
+    return this.#store.write(atOnce(markAsOurs), { takesOver: true });
   }
 
   resolveSubject(subject: string) {

@@ -66,7 +66,7 @@ function connect(chain?: string, protocol = 'SASL_SSL'): ClientConnection {
   return { remote: { host: 'client', port: 1 }, listener, peerCertificate, onClose() {} } as unknown as ClientConnection;
 }
 
-async function claim(brokerId: number, connection: ClientConnection) {
+async function assertIdentity(brokerId: number, connection: ClientConnection) {
   const message = encodeBrokerMessage({ logins: { SASL_SSL: 'PLAIN' }, brokerId, address, listensOn: address, secret: 'x'.repeat(43) });
   await authenticator.authenticate(message, connection);
   return connection.principal;
@@ -100,15 +100,15 @@ test('after a join with the highest possible id, new brokers get the lowest unus
 test('a certificate proves only the broker id for which it was issued', async () => {
   const { chain } = await join(createToken());
 
-  expect(await claim(5, connect(chain))).toEqual({ type: 'Broker', name: '5' });
-  await expect(claim(4, connect(chain))).rejects.toThrow('its certificate belongs to broker 5');
+  expect(await assertIdentity(5, connect(chain))).toEqual({ type: 'Broker', name: '5' });
+  await expect(assertIdentity(4, connect(chain))).rejects.toThrow('its certificate belongs to broker 5');
 });
 
-test('neither the login of a super user nor the certificate of another CA proves a claim', async () => {
+test('neither the login of a super user nor the certificate of another CA proves an asserted identity', async () => {
   const foreign = (await createFiles()).find('keyStore');
 
-  await expect(claim(2, connect())).rejects.toThrow('it has no broker certificate of the current CA');
-  await expect(claim(1, connect(foreign))).rejects.toThrow('it has no broker certificate of the current CA');
+  await expect(assertIdentity(2, connect())).rejects.toThrow('it has no broker certificate of the current CA');
+  await expect(assertIdentity(1, connect(foreign))).rejects.toThrow('it has no broker certificate of the current CA');
 });
 
 test('a token works for its number of joins, even if they arrive at the same time or after a restart', async () => {

@@ -266,7 +266,7 @@ test('a client logs in again without waiting behind guesses, but only as its own
 test.each([
   { sender: { host: '10.0.0.1', port: 9093 }, status: 'fulfilled' },
   { sender: undefined, status: 'rejected' },
-])('behind guesses, the login of a claim that $sender confirms is $status', async ({ sender, status }) => {
+])('behind guesses, the login of a broker that $sender confirms is $status', async ({ sender, status }) => {
   const login = { mechanism: 'PLAIN', accept: () => brokerPrincipal(2), findSender: async () => sender };
   const authenticate = async () => ({ authBytes: Buffer.alloc(0), login });
   const [logins, connection] = [createLogins({}, { ...noBrokers, hasSelectedMechanism: () => true, authenticate }), connect()];

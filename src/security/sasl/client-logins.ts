@@ -45,7 +45,7 @@ interface Login {
   readonly server: SaslServer;
   /** Whether the client sends SASL messages without a request header, as after version 0 of SaslHandshake. */
   readonly usesRawMessages: boolean;
-  /** Set if the login proves the claim of a broker. */
+  /** Set if the login proves the asserted identity of a broker. */
   readonly ofBroker: RequiredLogin | undefined;
   user: string | undefined;
   isBusy: boolean;
@@ -123,8 +123,8 @@ export class ClientLogins {
       return { errorCode: 'ILLEGAL_SASL_STATE', mechanisms: [] };
     }
     // Only a broker renews its session with the mechanism of brokers.
-    const mayClaim = session === undefined || (brokers.hasSelectedMechanism(connection) && this.#startRenewal(session));
-    if (mayClaim && brokers.selectMechanism(mechanism, connection)) return { errorCode: 'NONE', mechanisms: [mechanism] };
+    const mayBeBroker = session === undefined || (brokers.hasSelectedMechanism(connection) && this.#startRenewal(session));
+    if (mayBeBroker && brokers.selectMechanism(mechanism, connection)) return { errorCode: 'NONE', mechanisms: [mechanism] };
     if (listener === undefined || brokers.hasSelectedMechanism(connection) || (session !== undefined && !this.#startRenewal(session)))
       return { errorCode: 'ILLEGAL_SASL_STATE', mechanisms: [] };
     const { mechanisms } = listener.settings;
@@ -205,13 +205,13 @@ export class ClientLogins {
     const session = this.#sessions.get(connection);
     const limits: LoginLimits = {
       onUser: (user) => (login.user = user),
-      run: async (claim, check) => {
-        const isRenewal = session?.principal.name === claim.user;
+      run: async (attempt, check) => {
+        const isRenewal = session?.principal.name === attempt.user;
         const network = networkOf(connection.remote.host);
         // A known broker gets its own queue, so that strangers at its address cannot keep it out of the cluster.
-        const sender = !isRenewal && this.#limiter.delays(claim.user, network) ? await kind.ofBroker?.findSender() : undefined;
+        const sender = !isRenewal && this.#limiter.delays(attempt.user, network) ? await kind.ofBroker?.findSender() : undefined;
         const source = sender === undefined ? network : `${sender.host}:${sender.port}`;
-        return this.#limit({ ...claim, source, isRenewal, signal: connection.signal }, check);
+        return this.#limit({ ...attempt, source, isRenewal, signal: connection.signal }, check);
       },
     };
     const server =
@@ -222,7 +222,7 @@ export class ClientLogins {
     this.#logins.set(connection, login);
   }
 
-  /** Handles a message of the mechanism of brokers. Starts a login if the claim of the broker needs one. */
+  /** Handles a message of the mechanism of brokers. Starts a login if the asserted identity needs one. */
   async #authenticateBroker(bytes: Buffer, connection: ClientConnection): Promise<Buffer> {
     const { brokers, listeners } = this.#options;
     const { authBytes, login } = await brokers.authenticate(bytes, connection);

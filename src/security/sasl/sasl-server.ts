@@ -36,7 +36,7 @@ export interface LoginLimits {
    * @throws TooManyLoginsError
    */
   run(
-    claim: Pick<LoginAttempt, 'user' | 'password'>,
+    attempt: Pick<LoginAttempt, 'user' | 'password'>,
     check: (schedule: ScheduleDerivation) => ReturnType<PasswordCheck<VerifiedUser>>,
   ): Promise<VerifiedUser | undefined>;
 }

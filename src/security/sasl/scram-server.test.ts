@@ -20,7 +20,7 @@ async function createServer(
   return new ScramServer({
     mechanism,
     random: { bytes: () => ({ toString: () => serverNonce }) } as never,
-    limits: { onUser: () => {}, run: async (_claim, check) => check((derive) => derive()) },
+    limits: { onUser: () => {}, run: async (_attempt, check) => check((derive) => derive()) },
     credentials: async () => credentials,
   });
 }

@@ -74,7 +74,7 @@ export async function startBrokers(
   );
 }
 
-/** Listens on a port, confirms every call-back as this broker, and accepts every claim. */
+/** Listens on a port, confirms every call-back as this broker, and accepts every asserted identity. */
 export async function listenAsBroker(brokerId = strangerId) {
   const received: string[] = [];
   const onRequest = (frame: Buffer) => {

@@ -28,7 +28,7 @@ describe('the certificate CN=admin', () => {
   const otherAuthority = createCertificate('/CN=other root');
 
   /** Claims to be a broker with a certificate, and without a login or a call-back. */
-  async function claimWith({ cert, key }: Certificate, protocol: string, settings: Settings): Promise<string> {
+  async function assertIdentityWith({ cert, key }: Certificate, protocol: string, settings: Settings): Promise<string> {
     const [broker] = await startBrokers(1, { BROKERS: protocol }, () => ({ ...certificates, ...settings }));
     await broker!.broker.whenReady(hangTimeoutMs);
     const credentials = new BrokerCredentials({ brokerId: strangerId, random: platform.random });
@@ -47,7 +47,7 @@ describe('the certificate CN=admin', () => {
     ],
     ['SASL_SSL', 'it is a super user, and brokers have no login', byName],
   ])('belongs to a broker on an %s listener if %s', async (protocol, _when, settings) => {
-    expect(await claimWith(admin, protocol, settings)).toBe('NONE');
+    expect(await assertIdentityWith(admin, protocol, settings)).toBe('NONE');
   });
 
   test.each<[string, string, Settings, string, Certificate?]>([
@@ -82,7 +82,7 @@ describe('the certificate CN=admin', () => {
     ['SASL_SSL', 'a rule gives it the name of a super user with a password', byRule, 'does not belong to a broker'],
     ['SASL_SSL', 'there is no authorizer', {}, 'does not belong to a broker'],
   ])('does not belong to a broker on an %s listener if %s', async (protocol, _when, settings, error, certificate = admin) => {
-    await expect(claimWith(certificate, protocol, settings)).rejects.toThrow(error);
+    await expect(assertIdentityWith(certificate, protocol, settings)).rejects.toThrow(error);
   });
 });
 
@@ -95,22 +95,22 @@ test('a PLAINTEXT listener accepts a call-back as proof only if brokers use this
   await expect(fetchAs(stranger.credentials(), broker!.CLIENTS)).rejects.toThrow('this port does not accept brokers');
 });
 
-test('a claim that a call-back has proven on a PLAINTEXT listener is rejected on a listener with logins', async () => {
+test('an asserted identity that a call-back has proven on a PLAINTEXT listener is rejected on a listener with logins', async () => {
   const credentials = (await listenAsBroker()).credentials();
   const [broker] = await startBrokers(1, { BROKERS: 'SASL_PLAINTEXT' });
   await fetchAs(credentials, broker!.CONTROLLER);
-  const claim = (await credentials.start(broker!.CONTROLLER).next(undefined))!;
+  const identity = (await credentials.start(broker!.CONTROLLER).next(undefined))!;
 
-  expect(await claimOn(broker!.BROKERS, claim)).toContain('requires a login');
+  expect(await assertIdentityOn(broker!.BROKERS, identity)).toContain('requires a login');
 });
 
-test('a program at the address of a peer cannot send the claim of a broker back to this broker', async () => {
+test("a program at the address of a peer cannot send a broker's asserted identity back to it", async () => {
   const impostor = await listenAsBroker();
   const [broker] = await startBrokers(1, { BROKERS: 'SASL_PLAINTEXT' }, () => login('BROKERS', 'PLAIN'), { peers: [impostor.address] });
   await expect.poll(() => impostor.received.length).toBeGreaterThan(0);
-  const claim = { ...JSON.parse(impostor.received[0]!), logins: {} };
+  const identity = { ...JSON.parse(impostor.received[0]!), logins: {} };
 
-  expect(await claimOn(broker!.BROKERS, Buffer.from(JSON.stringify(claim)))).toContain('requires a login');
+  expect(await assertIdentityOn(broker!.BROKERS, Buffer.from(JSON.stringify(identity)))).toContain('requires a login');
 });
 
 test('security.allow.plaintext does not remove the login from a listener without TLS', async () => {
@@ -124,7 +124,7 @@ describe('on an inter-broker listener with logins and ACLs', () => {
   const settings = { ...acls, ...login('BROKERS', 'PLAIN', 'broker', 'user_alice="secret"'), 'connections.max.reauth.ms': '60000' };
   const start = async () => (await startBrokers(1, { BROKERS: 'SASL_PLAINTEXT' }, () => settings))[0]!.BROKERS;
 
-  test('a claim needs the password of a broker', async () => {
+  test('an asserted identity needs the password of a broker', async () => {
     const [address, stranger] = [await start(), await listenAsBroker()];
 
     expect(await fetchAs(stranger.credentials('broker', 'secret'), address)).toBe('NONE');
@@ -132,11 +132,11 @@ describe('on an inter-broker listener with logins and ACLs', () => {
     await expect(fetchAs(stranger.credentials('alice', 'secret'), address)).rejects.toThrow('the user alice is not a broker');
   });
 
-  test('a claim without its login gives no access', async () => {
+  test('an asserted identity without its login gives no access', async () => {
     const [address, client] = [await start(), createClient()];
-    const claim = (await (await listenAsBroker()).credentials('broker', 'secret').start(address).next(undefined))!;
+    const identity = (await (await listenAsBroker()).credentials('broker', 'secret').start(address).next(undefined))!;
 
-    expect(await claimOn(address, claim, client)).toBe('NONE');
+    expect(await assertIdentityOn(address, identity, client)).toBe('NONE');
     await expect(client.send(address, fetch, followerFetch)).rejects.toThrow('closed the connection');
   });
 
@@ -146,7 +146,7 @@ describe('on an inter-broker listener with logins and ACLs', () => {
     expect((await client.send(await start(), saslHandshake, { mechanism })).errorCode).toBe('UNSUPPORTED_SASL_MECHANISM');
   });
 
-  test('a claim after version 0 of SaslHandshake needs a login too', async () => {
+  test('an asserted identity after version 0 of SaslHandshake needs a login too', async () => {
     const [address, client] = [await start(), createClient()];
     const authBytes = (await (await listenAsBroker()).credentials().start(address).next(undefined))!;
     await client.send(address, saslHandshake, { mechanism }, { maxVersion: 0 });
@@ -170,7 +170,7 @@ test('a broker logs in again when its session expires, and a session that is not
   const address = (await startBrokers(1, { BROKERS: 'SASL_PLAINTEXT' }, () => settings))[0]!.BROKERS;
   const credentials = (await listenAsBroker()).credentials('broker', 'secret');
   const [renewing, expiring] = [createClient({ sasl: credentials }), createClient()];
-  await claimOn(address, (await credentials.start(address).next(undefined))!, expiring);
+  await assertIdentityOn(address, (await credentials.start(address).next(undefined))!, expiring);
   await expiring.send(address, saslAuthenticate, { authBytes: Buffer.from('\0broker\0secret') });
   await renewing.send(address, fetch, followerFetch);
 
@@ -274,8 +274,8 @@ async function fetchAs(sasl: BrokerCredentials, to: Address, tls?: ClientTls): P
   return (await createClient({ sasl, ...(tls && { tls }) }).send(to, fetch, followerFetch)).errorCode;
 }
 
-/** Sends a claim, and returns the error message or NONE. */
-async function claimOn(to: Address, authBytes: Buffer, client = createClient()): Promise<string> {
+/** Sends an asserted identity, and returns the error message or NONE. */
+async function assertIdentityOn(to: Address, authBytes: Buffer, client = createClient()): Promise<string> {
   await client.send(to, saslHandshake, { mechanism });
   const { errorCode, errorMessage } = await client.send(to, saslAuthenticate, { authBytes });
   return errorMessage ?? errorCode;

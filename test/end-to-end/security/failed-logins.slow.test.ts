@@ -122,14 +122,14 @@ test('strangers at five addresses behind a gateway do not lock out its other cli
 test('brokers form a cluster while a stranger at their address claims to be one of them and guesses their password', async () => {
   const [first, second] = (await freePorts(2)) as [number, number];
   const broker = await startBroker(1, first, [second]);
-  const claim = (password: string) => {
+  const tryAsBroker = (password: string) => {
     const logins = new Map([['PLAINTEXT', { sasl: plainClient('broker', password) }]]);
     const credentials = new BrokerCredentials({ brokerId: 2, random: nodePlatform().random, logins });
     credentials.advertise({ host, port: second });
     return trySasl({ port: first }, credentials.mechanism, credentials.start({ host, port: first }, false));
   };
   await attack(300, (password, connection) =>
-    connection % 2 === 0 ? claim(password) : tryPlain({ port: first, user: 'broker', password }),
+    connection % 2 === 0 ? tryAsBroker(password) : tryPlain({ port: first, user: 'broker', password }),
   );
 
   const other = await startBroker(2, second, [first]);

@@ -189,10 +189,10 @@ async function attackListener(target: Target, listener: Listener): Promise<strin
       const client = createClient(protocol.endsWith('SSL') ? { tls } : {});
       const to = target.addressOf(listener);
       const logins = password === undefined ? {} : { [listener.name]: 'PLAIN' };
-      const claim = JSON.stringify({ brokerId, address, secret: platform.random.bytes(32).toString('hex'), logins });
+      const identity = JSON.stringify({ brokerId, address, secret: platform.random.bytes(32).toString('hex'), logins });
       // The stranger ignores all errors, and goes on.
       await client.send(to, saslHandshake, { mechanism: brokerMechanism }).catch(() => {});
-      for (const message of [claim, ...(password === undefined ? [] : [`\0broker\0${password}`])])
+      for (const message of [identity, ...(password === undefined ? [] : [`\0broker\0${password}`])])
         await client.send(to, saslAuthenticate, { authBytes: Buffer.from(message) }).catch(() => {});
       for (const name of await attack(client, to, { broker, brokerId, address, topics })) succeeded.add(name);
     }
@@ -205,7 +205,7 @@ async function attackListener(target: Target, listener: Listener): Promise<strin
 
 interface Attack {
   readonly broker: Broker;
-  /** The claimed id and address. */
+  /** The asserted id and address. */
   readonly brokerId: number;
   readonly address: Address;
   readonly topics: Awaited<ReturnType<typeof createTopicsWithSecret>>;
