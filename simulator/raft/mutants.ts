@@ -147,13 +147,13 @@ export const raftMutants: Readonly<Record<string, RaftMutant>> = {
       };
     },
   },
-  'strangers-always-heard': {
+  'unknown-voters-always-heard': {
     breaks: 'a node handles the election requests of non-voters like those of voters',
     plant() {
       EpochTrust.prototype.isFromKnownSender = () => true;
     },
   },
-  'strangers-never-heard': {
+  'unknown-voters-never-heard': {
     breaks: 'a lagging node never votes for a new voter that it does not know yet (KIP-853)',
     plant() {
       const { admitRequest } = EpochTrust.prototype;

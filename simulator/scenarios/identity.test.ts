@@ -12,8 +12,8 @@ import { brokerPort, SimulatedCluster } from '../simulated-cluster.ts';
 import { Timeline } from '../timeline.ts';
 
 const members = ['broker-1', 'broker-2', 'broker-3'];
-const stranger = 'broker-5';
-const allHosts = [...members, 'broker-4', stranger];
+const loneBroker = 'broker-5';
+const allHosts = [...members, 'broker-4', loneBroker];
 
 /** Starts a cluster of several brokers, and a cluster of one. */
 async function startTwoClusters(founders = members) {
@@ -24,8 +24,8 @@ async function startTwoClusters(founders = members) {
   onTestFinished(() => cluster.closeHttpListeners());
   const hosts = new Hosts(cluster, timeline);
   cluster.peers = founders;
-  cluster.setPeers(stranger, []);
-  const names = [...founders, stranger];
+  cluster.setPeers(loneBroker, []);
+  const names = [...founders, loneBroker];
   for (const name of names) cluster.start(name);
   await cluster.run({ forMs: 5000, until: () => names.every((name) => hosts.isReady(name)) });
   /** Returns the time until the condition holds. */
@@ -49,17 +49,17 @@ async function startTwoClusters(founders = members) {
 
 test('a broker whose --peers all belong to another cluster stops, even if they respond only later (C2)', async () => {
   const { cluster, hosts } = await startTwoClusters();
-  cluster.kill(stranger);
-  cluster.setPeers(stranger, members);
-  hosts.setLink(stranger, 'isolated');
+  cluster.kill(loneBroker);
+  cluster.setPeers(loneBroker, members);
+  hosts.setLink(loneBroker, 'isolated');
 
-  cluster.start(stranger);
+  cluster.start(loneBroker);
   await cluster.run({ forMs: 4000 });
-  expect(cluster.broker(stranger)!.status.readiness().why).toContain('waits for broker-1:9092, broker-2:9092, broker-3:9092');
-  hosts.setLink(stranger, undefined);
+  expect(cluster.broker(loneBroker)!.status.readiness().why).toContain('waits for broker-1:9092, broker-2:9092, broker-3:9092');
+  hosts.setLink(loneBroker, undefined);
   await cluster.run({ forMs: 10_000, until: () => hosts.refusals.size > 0 });
 
-  expect(hosts.refusals.get(stranger)).toMatch(/belongs to cluster .*, but broker-1:9092 belongs to cluster/);
+  expect(hosts.refusals.get(loneBroker)).toMatch(/belongs to cluster .*, but broker-1:9092 belongs to cluster/);
   expect(members.every((name) => hosts.isReady(name))).toBe(true);
 });
 
@@ -67,7 +67,7 @@ test('a broker keeps running if the stale names of the other voters lead to anot
   const { cluster, hosts } = await startTwoClusters();
   const { dns } = cluster.world.network;
   for (const name of members) cluster.kill(name);
-  for (const name of members.slice(1)) dns.override(name, [dns.addressOf(stranger)!], ['broker-1']);
+  for (const name of members.slice(1)) dns.override(name, [dns.addressOf(loneBroker)!], ['broker-1']);
 
   cluster.start('broker-1');
   await cluster.run({ forMs: 4000 });
@@ -114,7 +114,7 @@ test('a copy from the time of two brokers leads alone, and stops with its writes
 
 test('a majority waits for the third voter at a cold start, but not after a failover (C7)', async () => {
   const { cluster, until } = await startTwoClusters();
-  for (const name of [...members, stranger]) cluster.kill(name);
+  for (const name of [...members, loneBroker]) cluster.kill(name);
   for (const name of members.slice(0, 2)) cluster.start(name);
   expect(await until(() => cluster.controller !== undefined)).toBeGreaterThan(10_000);
   await cluster.run({ forMs: 1000 });
@@ -188,7 +188,7 @@ test('clean restarts of a leader under load quarantine no records (C3)', async (
 
 test('a new broker joins the running cluster, although a broker of the replaced one responds first (C7)', async () => {
   const { cluster, hosts, until } = await startTwoClusters();
-  const [leftOver, newcomer] = ['broker-4', stranger];
+  const [leftOver, newcomer] = ['broker-4', loneBroker];
   cluster.kill(newcomer);
   cluster.replaceDisk(newcomer);
   cluster.setPeers(newcomer, [...members, leftOver]);

@@ -3,13 +3,14 @@ import { batch, TestNode, voter } from './testing.ts';
 import type { FetchMessage, RaftFetchResponse, RaftRequest } from './types.ts';
 
 const maxInt32 = 2 ** 31 - 1;
-const stranger = voter(99);
+const unknownVoter = voter(99);
 
-const vote = (epoch: number, preVote = false, candidate = stranger) =>
+const vote = (epoch: number, preVote = false, candidate = unknownVoter) =>
   ({ type: 'vote', clusterId: null, epoch, candidate, voter: voter(1), lastEpoch: epoch, lastOffset: 100n, preVote }) as const;
-const begin = (epoch: number, { id, address } = stranger) =>
+const begin = (epoch: number, { id, address } = unknownVoter) =>
   ({ type: 'beginQuorumEpoch', clusterId: null, epoch, leaderId: id, leaderAddress: address, voter: voter(1) }) as const;
-const end = (epoch: number) => ({ type: 'endQuorumEpoch', clusterId: null, epoch, leaderId: stranger.id, preferred: [voter(1)] }) as const;
+const end = (epoch: number) =>
+  ({ type: 'endQuorumEpoch', clusterId: null, epoch, leaderId: unknownVoter.id, preferred: [voter(1)] }) as const;
 const electionRequests = (epoch: number): RaftRequest[] => [vote(epoch), vote(epoch, true), begin(epoch), end(epoch)];
 
 function fetchAtEnd({ log }: TestNode, id: number, epoch: number): FetchMessage {
@@ -69,7 +70,7 @@ test('a voter that has had no leader for 4 s votes for an unknown candidate that
 
   expect(node.request(vote(1, true)).response).toMatchObject({ granted: true });
   expect(node.request(vote(1001)).response).toMatchObject({ granted: true });
-  expect(node.request(begin(1001)).response).toMatchObject({ error: 'NONE', leaderId: stranger.id });
+  expect(node.request(begin(1001)).response).toMatchObject({ error: 'NONE', leaderId: unknownVoter.id });
 });
 
 test('a non-voter raises the epoch of a voter without a leader by at most 10,000 and then 10 per second (R15)', () => {
@@ -104,7 +105,7 @@ test('a node ignores the epoch in a response of a leader that is not a voter (R1
   const node = runAlone(new TestNode(), 4000);
   node.request(begin(2));
 
-  respond(node, 500_000, stranger.id, { error: 'FENCED_LEADER_EPOCH' });
+  respond(node, 500_000, unknownVoter.id, { error: 'FENCED_LEADER_EPOCH' });
 
   expect(node.core.epoch).toBe(2);
 });

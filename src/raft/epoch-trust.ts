@@ -10,30 +10,30 @@ import { findVoter, isSameReplica } from './voters.ts';
 const epochsPerSecond = 10;
 /** How far voters can raise the epoch at once. A cluster does not use that many epochs while a node is down. */
 const voterBurstEpochs = 1_000_000;
-/** How far strangers can raise the epoch at once: enough for ten restarts of the quorum, see RaftContext.nextEpoch. */
-const strangerBurstEpochs = 10_000;
-/** How long the known voters get to elect a leader before strangers are heard, in election timeouts. */
+/** How far unknown voters can raise the epoch at once: enough for ten restarts of the quorum, see RaftContext.nextEpoch. */
+const unknownVoterBurstEpochs = 10_000;
+/** How long the known voters get to elect a leader before unknown voters are heard, in election timeouts. */
 const votersTurnTimeouts = 4;
-/** How long strangers are then heard, in election timeouts. One election must fit into this time. */
-const strangersTurnTimeouts = 2;
+/** How long unknown voters are then heard, in election timeouts. One election must fit into this time. */
+const unknownTurnTimeouts = 2;
 
 type TrustContext = NodeView & { readonly formation: ClusterFormation };
 
 /**
  * Decides which requests and responses may change the epoch, the vote or the leader of this node (R15).
  *
- * The voters in this node's log are always heard. Every other sender is a stranger. A stranger may be a new voter that this node does not
- * know yet, and may need this node's vote (KIP-853). So strangers get a short turn whenever the known voters fail to elect a leader. See
+ * The voters in this node's log are always heard. Every other sender is an unknown voter: an attacker, or a new voter that may need this
+ * node's vote (KIP-853). So unknown voters get a short turn whenever the known voters fail to elect a leader. See
  * docs/internals/raft.md, "Requests of non-voters".
  */
 export class EpochTrust {
   readonly #context: TrustContext;
   readonly #voterEpochs = new TokenBucket(voterBurstEpochs / epochsPerSecond);
-  readonly #strangerEpochs = new TokenBucket(strangerBurstEpochs / epochsPerSecond);
+  readonly #unknownVoterEpochs = new TokenBucket(unknownVoterBurstEpochs / epochsPerSecond);
   #observedEpoch: number | undefined;
   /** Monotonic time at which this node last had a live leader or entered an epoch. */
   #lastProgressAt = 0;
-  #strangersTurnEndsAt = Number.NEGATIVE_INFINITY;
+  #unknownTurnEndsAt = Number.NEGATIVE_INFINITY;
 
   constructor(context: TrustContext) {
     this.#context = context;
@@ -43,7 +43,7 @@ export class EpochTrust {
   observeProgress(): void {
     const { current, election, now } = this.#context;
     const hasLiveLeader = !current.grantsPreVote;
-    if (hasLiveLeader) this.#strangersTurnEndsAt = Number.NEGATIVE_INFINITY;
+    if (hasLiveLeader) this.#unknownTurnEndsAt = Number.NEGATIVE_INFINITY;
     if (hasLiveLeader || election.epoch !== this.#observedEpoch) this.#lastProgressAt = now;
     this.#observedEpoch = election.epoch;
   }
@@ -55,14 +55,14 @@ export class EpochTrust {
   admitRequest(request: ElectionRequest): Extract<ErrorName, 'NONE' | 'INCONSISTENT_VOTER_SET' | 'INVALID_REQUEST'> {
     const { config, election, now } = this.#context;
     const isKnown = this.isFromKnownSender(request);
-    if (!isKnown && !this.#hearsStranger(request)) return 'INCONSISTENT_VOTER_SET';
-    const epochs = isKnown ? this.#voterEpochs : this.#strangerEpochs;
+    if (!isKnown && !this.#hearsUnknownVoter(request)) return 'INCONSISTENT_VOTER_SET';
+    const epochs = isKnown ? this.#voterEpochs : this.#unknownVoterEpochs;
     const step = request.epoch - election.epoch;
     if (step > epochs.available(epochsPerSecond, now)) return 'INVALID_REQUEST';
-    // A stranger's pre-vote changes nothing. The turn starts with its vote request, which reaches all lagging nodes at the same time.
+    // An unknown voter's pre-vote changes nothing. The turn starts with its vote request, which reaches all lagging nodes at once.
     if (!isKnown && request.type === 'vote' && request.preVote) return 'NONE';
     epochs.take(step, epochsPerSecond, now);
-    if (!isKnown && now >= this.#strangersTurnEndsAt) this.#strangersTurnEndsAt = now + strangersTurnTimeouts * config.electionTimeoutMs;
+    if (!isKnown && now >= this.#unknownTurnEndsAt) this.#unknownTurnEndsAt = now + unknownTurnTimeouts * config.electionTimeoutMs;
     return 'NONE';
   }
 
@@ -83,7 +83,7 @@ export class EpochTrust {
     return election.epoch + step;
   }
 
-  /** Whether the sender is no stranger. The broker has checked that the sender has the broker id in the request. */
+  /** Whether the sender is a known voter. The broker has checked that the sender has the broker id in the request. */
   isFromKnownSender(request: ElectionRequest): boolean {
     const { election, formation, leader, voters } = this.#context;
     if (request.type === 'vote') {
@@ -115,24 +115,24 @@ export class EpochTrust {
     const wasVoter = voters.previous.some(({ address }) => isSameAddress(address, from));
     if (wasVoter && response.epoch <= election.epoch) return true;
     if (!wasVoter && !formation.addresses.some((address) => isSameAddress(address, from))) return false;
-    // A removed voter or a broker in `--peers` may be an observer in a later epoch than the voters. It is a stranger, unless it is a voter
-    // that has moved or it names the leader.
+    // A removed voter or a broker in `--peers` may be an observer in a later epoch than the voters. It is an unknown voter, unless it
+    // is a voter that has moved or it names the leader.
     const isRequestedVoter = response.type === 'vote' && response.error !== 'INVALID_VOTER_KEY';
-    return isRequestedVoter || response.leaderId >= 0 || this.#isStrangersTurn;
+    return isRequestedVoter || response.leaderId >= 0 || this.#isUnknownVotersTurn;
   }
 
-  #hearsStranger(request: ElectionRequest): boolean {
+  #hearsUnknownVoter(request: ElectionRequest): boolean {
     if (this.#isForming || request.type === 'endQuorumEpoch') return false;
     if (request.type === 'vote' && !new VoteRequestCheck(this.#context, request).isLogUpToDate) return false;
-    return this.#isStrangersTurn;
+    return this.#isUnknownVotersTurn;
   }
 
-  /** Whether a turn of the strangers is running or can start. */
-  get #isStrangersTurn(): boolean {
+  /** Whether the unknown voters' turn is running or can start. */
+  get #isUnknownVotersTurn(): boolean {
     const { config, isHeld, now, self, voters } = this.#context;
     // The only voter elects itself, and no voter change can be committed without it. Only an older copy of its log can miss one.
     if (voters.latest.length === 1 && isSameReplica(voters.latest[0]!, self) && !isHeld) return false;
-    if (now < this.#strangersTurnEndsAt) return true;
-    return now >= Math.max(this.#lastProgressAt, this.#strangersTurnEndsAt) + votersTurnTimeouts * config.electionTimeoutMs;
+    if (now < this.#unknownTurnEndsAt) return true;
+    return now >= Math.max(this.#lastProgressAt, this.#unknownTurnEndsAt) + votersTurnTimeouts * config.electionTimeoutMs;
   }
 }

@@ -147,7 +147,7 @@ test('a flood of denials is counted, and hides neither other clients nor changes
   expect(lines().slice(-3)).toMatchObject([{ host: '10.0.0.9' }, { event: 'change' }, { event: 'denial', omitted: 2_000 }]);
 });
 
-test('a stranger gets two lines per second after the first hundred, and does not hide other failed logins', async () => {
+test('an unauthenticated client gets two lines per second after the first hundred, and does not hide other failed logins', async () => {
   const { world, audit, lines } = openAuditLog();
 
   for (let i = 0; i < 6_000; i++) {
@@ -163,7 +163,7 @@ test('a stranger gets two lines per second after the first hundred, and does not
   expect(lines()).toContainEqual(expect.objectContaining({ user: 'bob' }));
 });
 
-test('a stranger who repeats all earlier failed logins does not get more lines over time', async () => {
+test('an unauthenticated client that repeats all earlier failed logins does not get more lines over time', async () => {
   const { world, audit, lines } = openAuditLog();
 
   for (let second = 0; second < 600; second++) {

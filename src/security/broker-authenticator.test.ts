@@ -62,16 +62,16 @@ test.each([
   { where: 'in the metadata', isPeer: false, saysId: 99 },
   { where: 'in the metadata, and that says it is the receiver,', isPeer: false, saysId: 2 },
   { where: 'in --peers', isPeer: true, saysId: 99 },
-])('a stranger whose address is $where cannot replay the asserted identity of a broker', async ({ isPeer, saysId }) => {
-  const stranger = await startBroker(saysId, { host: 'elsewhere' });
-  const [first, second] = [await startBroker(1, { peers: isPeer ? [stranger.address] : [] }), await startBroker(2)];
-  registered.set(1, first.address).set(2, second.address).set(99, stranger.address);
-  await first.connectTo(stranger).catch(() => {});
-  const identity = JSON.parse(stranger.received.find((message) => message.includes('"secret"'))!);
-  const connection = { remote: stranger.address, listener: plaintextListener } as ClientConnection;
+])('an impostor whose address is $where cannot replay the asserted identity of a broker', async ({ isPeer, saysId }) => {
+  const impostor = await startBroker(saysId, { host: 'elsewhere' });
+  const [first, second] = [await startBroker(1, { peers: isPeer ? [impostor.address] : [] }), await startBroker(2)];
+  registered.set(1, first.address).set(2, second.address).set(99, impostor.address);
+  await first.connectTo(impostor).catch(() => {});
+  const identity = JSON.parse(impostor.received.find((message) => message.includes('"secret"'))!);
+  const connection = { remote: impostor.address, listener: plaintextListener } as ClientConnection;
 
   for (const { authenticator } of [second, first])
-    for (const address of [first.address, stranger.address]) {
+    for (const address of [first.address, impostor.address]) {
       const replay = authenticator.authenticate(Buffer.from(JSON.stringify({ ...identity, address })), connection);
       await expect(world.finish(replay)).rejects.toThrow(/has not opened the connection|broker 1 is running at/);
     }
@@ -92,11 +92,11 @@ test('a broker is accepted at an alias of its own address in --peers', async () 
 });
 
 test('a broker with ACLs accepts other brokers without a login only from known addresses', async () => {
-  const [known, stranger, broker] = [await startBroker(1), await startBroker(2), await startBroker(3, { requiresKnownAddress: true })];
+  const [known, unknown, broker] = [await startBroker(1), await startBroker(2), await startBroker(3, { requiresKnownAddress: true })];
   registered.set(1, known.address);
 
   expect(await known.connectTo(broker)).toBe('Broker:1');
-  await expect(stranger.connectTo(broker)).rejects.toThrow('add the address to controller.quorum.voters or --peers');
+  await expect(unknown.connectTo(broker)).rejects.toThrow('add the address to controller.quorum.voters or --peers');
 });
 
 test('a broker with ACLs accepts a peer that claims the address of another listener', async () => {
@@ -104,7 +104,7 @@ test('a broker with ACLs accepts a peer that claims the address of another liste
   const broker = await startBroker(3, { requiresKnownAddress: true, peers: [peer.address] });
 
   expect(await peer.connectTo(broker)).toBe('Broker:1');
-  await expect((await startBroker(1, { host: 'stranger' })).connectTo(broker)).rejects.toThrow('only from known addresses');
+  await expect((await startBroker(1, { host: 'unknown' })).connectTo(broker)).rejects.toThrow('only from known addresses');
 });
 
 test('clients that claim to be a broker do not delay the authentication of that broker', async () => {

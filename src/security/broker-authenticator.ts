@@ -88,7 +88,7 @@ export interface RequiredLogin {
   accept(user: Principal): Principal;
   /**
    * Finds a known address of brokers that confirms the identity. That proves nothing, but it tells the login of a broker from the guesses of
-   * a stranger on the same machine.
+   * an unauthenticated client on the same machine.
    */
   findSender(): Promise<Address | undefined>;
 }

@@ -55,14 +55,14 @@ test('if connections without a login exceed their budget, the largest are closed
   client.receive(loginFrame().subarray(0, 10));
   await clock.advance(1_000);
 
-  const strangers = Array.from({ length: 100 }, () => network.accept());
-  for (const stranger of strangers) stranger.receive(partOfLargeRequest(500 * KiB));
+  const unauthenticated = Array.from({ length: 100 }, () => network.accept());
+  for (const client of unauthenticated) client.receive(partOfLargeRequest(500 * KiB));
   client.receive(loginFrame().subarray(10));
 
-  expect(countOpen(strangers)).toBe(16);
+  expect(countOpen(unauthenticated)).toBe(16);
   expect(memory.unauthenticated.usedBytes).toBeLessThanOrEqual(memory.unauthenticated.limitBytes);
   expect(lines[0]).toContain('bytes before its login, and the memory for such connections is used up');
-  // The strangers have used up this tick of the scheduler.
+  // The unauthenticated clients have used up this tick of the scheduler.
   await expect.poll(() => requests).toHaveLength(1);
 });
 

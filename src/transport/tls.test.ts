@@ -121,12 +121,12 @@ test('on a SASL listener, a client certificate does not set the principal', asyn
 
 test.each([
   { clientAuth: 'required', client: 'none', accepted: false, log: 'ssl.client.auth=required' },
-  { clientAuth: 'required', client: 'stranger', accepted: false, log: "the client's certificate is not valid" },
+  { clientAuth: 'required', client: 'other CA', accepted: false, log: "the client's certificate is not valid" },
   { clientAuth: 'required', client: 'bob', accepted: false, log: 'no rule in ssl.principal.mapping.rules matches' },
   { clientAuth: 'requested', client: 'none', accepted: true, log: undefined },
-  { clientAuth: 'requested', client: 'stranger', accepted: false, log: "the client's certificate is not valid" },
-  { clientAuth: 'optional', client: 'stranger', accepted: true, log: undefined },
-  { clientAuth: 'none', client: 'stranger', accepted: true, log: undefined },
+  { clientAuth: 'requested', client: 'other CA', accepted: false, log: "the client's certificate is not valid" },
+  { clientAuth: 'optional', client: 'other CA', accepted: true, log: undefined },
+  { clientAuth: 'none', client: 'other CA', accepted: true, log: undefined },
 ] as const)('ssl.client.auth $clientAuth with the certificate $client: accepted $accepted', async ({
   clientAuth,
   client,
@@ -134,7 +134,7 @@ test.each([
   log,
 }) => {
   const { port, lines, seen } = await startServer({ clientAuth });
-  const issuer = client === 'stranger' ? await TestAuthority.create('CN=Other CA') : authority;
+  const issuer = client === 'other CA' ? await TestAuthority.create('CN=Other CA') : authority;
   const certificate = client === 'none' ? {} : await issuer.issue(`CN=${client}`);
 
   const outcome = await exchange(port, certificate).then(

@@ -85,8 +85,8 @@ test('a running cluster changes to TLS and logins with two rolling restarts, wit
     await isWhole(ports[id - 1]!);
   }
 
-  const stranger = start('topic', 'list', open);
-  expect(await stranger.ended).not.toBe(0);
+  const unauthenticated = start('topic', 'list', open);
+  expect(await unauthenticated.ended).not.toBe(0);
   await produce('secure', login);
   expect(await run('consume', 'orders', '--exit', login)).toBe('open\nwithout a login\nwith a login\nsecure');
 });

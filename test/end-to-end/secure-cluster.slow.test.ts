@@ -61,9 +61,9 @@ test('a secure cluster starts with one command, and a second broker joins it wit
   const another = start(newMachine(), ['broker'], { KAFKA_LITE_JOIN: token });
   expect([await another.ended, another.errors]).toEqual([1, expect.stringContaining('the join token is used up')]);
 
-  const stranger = start(first, ['topic', 'list', `--bootstrap-server=localhost:${port}`]);
-  expect(await stranger.ended).not.toBe(0);
-  expect(stranger.output).not.toContain('orders');
+  const unauthenticated = start(first, ['topic', 'list', `--bootstrap-server=localhost:${port}`]);
+  expect(await unauthenticated.ended).not.toBe(0);
+  expect(unauthenticated.output).not.toContain('orders');
 
   // The same command starts the broker again, although it contains the used token.
   joined.signal('SIGTERM');
@@ -105,8 +105,8 @@ test('a secure broker stays secure when it is started without --secure', { timeo
 
   await start(machine, ['broker', '--id=1', `--port=${port}`]).until('Broker 1 running');
 
-  const stranger = start(machine, ['topic', 'create', 'orders', `--bootstrap-server=localhost:${port}`]);
-  expect(await stranger.ended).not.toBe(0);
+  const unauthenticated = start(machine, ['topic', 'create', 'orders', `--bootstrap-server=localhost:${port}`]);
+  expect(await unauthenticated.ended).not.toBe(0);
   await run(machine, 'topic', 'create', 'orders', '--command-config=kafka-lite-data/1/security/client.properties');
 });
 

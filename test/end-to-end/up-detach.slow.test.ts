@@ -105,12 +105,12 @@ test('`down` stops an `up` in the foreground', async () => {
 test('after kill -9 of `up`, `down` waits for its broker, and spares a process with the same id', async () => {
   await detach();
   const [up, broker] = [holderPid('.up'), holderPid('1')];
-  const stranger = spawn('sleep', ['600']);
-  onTestFinished(() => void stranger.kill('SIGKILL'));
+  const unrelated = spawn('sleep', ['600']);
+  onTestFinished(() => void unrelated.kill('SIGKILL'));
   process.kill(broker, 'SIGSTOP');
   process.kill(up, 'SIGKILL');
   const holderFile = join(data, '.up', '.lock-holder');
-  writeFileSync(holderFile, readFileSync(holderFile, 'utf8').replace(`"pid":${up}`, `"pid":${stranger.pid}`));
+  writeFileSync(holderFile, readFileSync(holderFile, 'utf8').replace(`"pid":${up}`, `"pid":${unrelated.pid}`));
 
   const hanging = await run('down', '--timeout=300ms');
   process.kill(broker, 'SIGCONT');
@@ -118,7 +118,7 @@ test('after kill -9 of `up`, `down` waits for its broker, and spares a process w
   expect(hanging).toMatchObject({ code: 4, errors: expect.stringContaining(`process ${broker} `) });
   expect((await run('down')).code).toBe(0);
   await expectStopped();
-  expect([stranger.exitCode, stranger.signalCode]).toEqual([null, null]);
+  expect([unrelated.exitCode, unrelated.signalCode]).toEqual([null, null]);
   expect(await detach()).toMatchObject({ code: 0, errors: '' });
   expect(await isFree(port)).toBe(false);
 });

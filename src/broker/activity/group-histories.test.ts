@@ -278,7 +278,7 @@ test('members that join together count as one rebalance, a last leave as none, a
 
 test('a group learns only of its own throttled members and workers', () => {
   const { histories } = new Coordinator();
-  const throttled = ['reader', 'stranger'].map((clientId) => ({ clientId, brokerId: 2, quota: 'consumer_byte_rate', limit: 1 }));
+  const throttled = ['reader', 'unrelated'].map((clientId) => ({ clientId, brokerId: 2, quota: 'consumer_byte_rate', limit: 1 }));
   const samples = ['billing', 'busy', 'unused'].map((groupId, index) => ({ groupId, clientIds: index ? [] : ['reader'], partitions: [] }));
 
   histories.addSamples(samples, throttled, ['busy']);

@@ -214,17 +214,17 @@ test('a client that logs in again must keep its user and mechanism', async () =>
 });
 
 test('after version 0 of SaslHandshake, SASL messages have no request header', async () => {
-  const [logins, connection, stranger] = [createLogins(), connect(), connect()];
+  const [logins, connection, guesser] = [createLogins(), connect(), connect()];
   logins.selectMechanism('PLAIN', 0, connection);
-  logins.selectMechanism('PLAIN', 0, stranger);
+  logins.selectMechanism('PLAIN', 0, guesser);
 
   expect(await logins.intercept(plain('alice'), connection)).toEqual([Buffer.alloc(4), Buffer.alloc(0)]);
-  const rejected = logins.intercept(plain('alice', 'wrong'), stranger);
+  const rejected = logins.intercept(plain('alice', 'wrong'), guesser);
   await settlePromises();
   await clock.advance(100);
 
   expect(await rejected).toBe('close');
-  expect([connection.principal.name, stranger.principal.name]).toEqual(['alice', 'ANONYMOUS']);
+  expect([connection.principal.name, guesser.principal.name]).toEqual(['alice', 'ANONYMOUS']);
 });
 
 /** Fills the queue of a user with guesses. */

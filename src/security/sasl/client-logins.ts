@@ -208,7 +208,7 @@ export class ClientLogins {
       run: async (attempt, check) => {
         const isRenewal = session?.principal.name === attempt.user;
         const network = networkOf(connection.remote.host);
-        // A known broker gets its own queue, so that strangers at its address cannot keep it out of the cluster.
+        // A known broker gets its own queue, so that unauthenticated clients at its address cannot keep it out of the cluster.
         const sender = !isRenewal && this.#limiter.delays(attempt.user, network) ? await kind.ofBroker?.findSender() : undefined;
         const source = sender === undefined ? network : `${sender.host}:${sender.port}`;
         return this.#limit({ ...attempt, source, isRenewal, signal: connection.signal }, check);

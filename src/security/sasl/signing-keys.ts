@@ -7,7 +7,7 @@ import { readProviderTls } from '../tls/key-stores.ts';
 
 const fetchTimeoutMs = 5_000;
 /**
- * Time between two requests. It is short only while the broker has no keys, and all logins fail. Every stranger can cause a request, with a
+ * Time between two requests. It is short only while the broker has no keys, and all logins fail. Any unauthenticated client can cause a request, with a
  * token that has an unknown key.
  */
 const retryDelays = backoffs.external;

@@ -159,7 +159,7 @@ function staySilent(random: SeededRandom): Step[] {
         ...generateValidHttpRequest(random, pick(random, routesWithBody), { topic: 'fuzz-1', group: 'group-1' }),
         body: special({ $: 'text', of: ' ', count: 1e6 }),
       };
-  return [{ ...request, user: 'stranger', delivery: 'silent' }];
+  return [{ ...request, user: 'unauthenticated', delivery: 'silent' }];
 }
 
 function tourAsOneUser(random: SeededRandom, number: number): Step[] {

@@ -28,7 +28,7 @@ export function crowdWithoutLogin(random: SeededRandom): Step[] {
     { api: 'SaslHandshake', version: 1, body: { mechanism: 'PLAIN' } },
     { api: 'SaslAuthenticate', version: 1, body: { authBytes: bytes(500_000) } },
   ]);
-  return [{ ...request, user: 'stranger', delivery: 'crowd' }];
+  return [{ ...request, user: 'unauthenticated', delivery: 'crowd' }];
 }
 
 /** Large requests of a user that only wait: for records, for the other members of a group, or for their own last byte. */

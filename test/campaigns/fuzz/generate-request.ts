@@ -7,7 +7,7 @@ import type { Delivery, FuzzRequest, User } from './request.ts';
 
 const deliveries: readonly Delivery[] = ['in small pieces', 'pipelined', 'unfinished'];
 /** Repeated users are more likely. */
-const users: readonly User[] = [...Array<User>(9).fill('limited'), ...Array<User>(8).fill('admin'), 'nobody', 'nobody', 'stranger'];
+const users: readonly User[] = [...Array<User>(9).fill('limited'), ...Array<User>(8).fill('admin'), 'nobody', 'nobody', 'unauthenticated'];
 
 /**
  * Returns the requests with this number: one hostile request, or the steps of an attack. They depend only on the seed and the number, not on

@@ -58,8 +58,8 @@ export interface BombValue {
 export const bombShapes = ['value', 'key', 'JSON list', 'deep JSON', 'line breaks', 'quotes', 'headers', 'tiny records'] as const;
 export type BombShape = (typeof bombShapes)[number];
 
-/** The sender of a request. See `users.ts` for their rights. A stranger does not log in. */
-export type User = 'admin' | 'limited' | 'nobody' | 'stranger';
+/** The sender of a request. See `users.ts` for their rights. `unauthenticated` does not log in. */
+export type User = 'admin' | 'limited' | 'nobody' | 'unauthenticated';
 
 /** Bytes to overwrite. `at` is a byte position, modulo the length of the data. */
 export interface Change {

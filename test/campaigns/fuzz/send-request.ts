@@ -32,8 +32,8 @@ const pieces = 200;
 const seriesLength = 300;
 const maxSeriesBytes = 10_000_000;
 const silentConnections = 250;
-/** A crowd has this many connections, and fewer if its request is large. Strangers have more, because only their number is limited. */
-const crowd = { strangers: 400, users: 60, maxBytes: 100_000_000, bytesOfConnection: 200_000, durationMs: 2_000 };
+/** A crowd has this many connections, and fewer if its request is large. Unauthenticated clients have more, because only their number is limited. */
+const crowd = { unauthenticated: 400, users: 60, maxBytes: 100_000_000, bytesOfConnection: 200_000, durationMs: 2_000 };
 /** Loading the trusted certificates for each connection would take milliseconds. */
 const secureContext = createSecureContext({ ca: [] });
 /** A request is starved if the same broker responds to this many small requests, one per interval, while it waits. */
@@ -172,7 +172,10 @@ function mayWait(request: FuzzRequest): boolean {
 
 /** Sends a request on many connections, and closes them after a while. The bystanders show whether that hurts others. */
 async function sendAsCrowd(request: FuzzRequest, bytes: Buffer, port: number): Promise<Outcome> {
-  const count = Math.min(request.user === 'stranger' ? crowd.strangers : crowd.users, Math.ceil(crowd.maxBytes / bytes.length));
+  const count = Math.min(
+    request.user === 'unauthenticated' ? crowd.unauthenticated : crowd.users,
+    Math.ceil(crowd.maxBytes / bytes.length),
+  );
   const copies = Math.min(maxPipelinedCopies, Math.ceil(crowd.bytesOfConnection / bytes.length));
   const sendOn = async (_: unknown, index: number) => {
     const socket = await open(request, port);

@@ -13,7 +13,7 @@ export type Settings = Readonly<Record<string, string>>;
 
 export const platform = nodePlatform();
 export const host = '127.0.0.1';
-export const strangerId = 99;
+export const unknownBrokerId = 99;
 export const acls = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' };
 
 /** Kafka's settings for the login of a broker, with the password "secret". */
@@ -75,7 +75,7 @@ export async function startBrokers(
 }
 
 /** Listens on a port, confirms every call-back as this broker, and accepts every asserted identity. */
-export async function listenAsBroker(brokerId = strangerId) {
+export async function listenAsBroker(brokerId = unknownBrokerId) {
   const received: string[] = [];
   const onRequest = (frame: Buffer) => {
     const { apiKey, apiVersion, correlationId, bodyOffset } = decodeRequestHeader(frame);
@@ -106,7 +106,7 @@ export async function listenAsBroker(brokerId = strangerId) {
 }
 
 export function createClient(security: Pick<ConstructorParameters<typeof BrokerClient>[0], 'sasl' | 'tls'> = {}): BrokerClient {
-  const client = new BrokerClient({ ...platform, clientId: 'stranger', ...security });
+  const client = new BrokerClient({ ...platform, clientId: 'unknown-broker', ...security });
   onTestFinished(() => client.close());
   return client;
 }

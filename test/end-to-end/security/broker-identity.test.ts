@@ -11,7 +11,17 @@ import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
 import { BrokerCredentials, plainClient } from '#security';
 import { hangTimeoutMs } from '../../support/until.ts';
 import { type Certificate, createCertificate, keepCertificatesUntilEndOfFile, keyStores } from './broker-certificates.ts';
-import { acls, createClient, host, listenAsBroker, login, platform, type Settings, startBrokers, strangerId } from './broker-fixtures.ts';
+import {
+  acls,
+  createClient,
+  host,
+  listenAsBroker,
+  login,
+  platform,
+  type Settings,
+  startBrokers,
+  unknownBrokerId,
+} from './broker-fixtures.ts';
 
 keepCertificatesUntilEndOfFile();
 
@@ -31,7 +41,7 @@ describe('the certificate CN=admin', () => {
   async function assertIdentityWith({ cert, key }: Certificate, protocol: string, settings: Settings): Promise<string> {
     const [broker] = await startBrokers(1, { BROKERS: protocol }, () => ({ ...certificates, ...settings }));
     await broker!.broker.whenReady(hangTimeoutMs);
-    const credentials = new BrokerCredentials({ brokerId: strangerId, random: platform.random });
+    const credentials = new BrokerCredentials({ brokerId: unknownBrokerId, random: platform.random });
     credentials.advertise({ host, port: 1 });
     return fetchAs(credentials, broker!.BROKERS, { ca: authority.cert, cert, key });
   }
@@ -87,12 +97,12 @@ describe('the certificate CN=admin', () => {
 });
 
 test('a PLAINTEXT listener accepts a call-back as proof only if brokers use this listener', async () => {
-  const stranger = await listenAsBroker();
+  const unknownBroker = await listenAsBroker();
   const [broker] = await startBrokers(1, {});
 
-  expect(await fetchAs(stranger.credentials(), broker!.BROKERS)).toBe('NONE');
-  expect(await fetchAs(stranger.credentials(), broker!.CONTROLLER)).toBe('NONE');
-  await expect(fetchAs(stranger.credentials(), broker!.CLIENTS)).rejects.toThrow('this port does not accept brokers');
+  expect(await fetchAs(unknownBroker.credentials(), broker!.BROKERS)).toBe('NONE');
+  expect(await fetchAs(unknownBroker.credentials(), broker!.CONTROLLER)).toBe('NONE');
+  await expect(fetchAs(unknownBroker.credentials(), broker!.CLIENTS)).rejects.toThrow('this port does not accept brokers');
 });
 
 test('an asserted identity that a call-back has proven on a PLAINTEXT listener is rejected on a listener with logins', async () => {
@@ -114,10 +124,10 @@ test("a program at the address of a peer cannot send a broker's asserted identit
 });
 
 test('security.allow.plaintext does not remove the login from a listener without TLS', async () => {
-  const stranger = await listenAsBroker();
+  const unknownBroker = await listenAsBroker();
   const [broker] = await startBrokers(1, { BROKERS: 'SASL_PLAINTEXT' }, () => ({ 'security.allow.plaintext': 'true' }));
 
-  await expect(fetchAs(stranger.credentials(), broker!.BROKERS)).rejects.toThrow('requires a login');
+  await expect(fetchAs(unknownBroker.credentials(), broker!.BROKERS)).rejects.toThrow('requires a login');
 });
 
 describe('on an inter-broker listener with logins and ACLs', () => {
@@ -125,11 +135,11 @@ describe('on an inter-broker listener with logins and ACLs', () => {
   const start = async () => (await startBrokers(1, { BROKERS: 'SASL_PLAINTEXT' }, () => settings))[0]!.BROKERS;
 
   test('an asserted identity needs the password of a broker', async () => {
-    const [address, stranger] = [await start(), await listenAsBroker()];
+    const [address, unknownBroker] = [await start(), await listenAsBroker()];
 
-    expect(await fetchAs(stranger.credentials('broker', 'secret'), address)).toBe('NONE');
-    await expect(fetchAs(stranger.credentials('broker', 'wrong'), address)).rejects.toThrow('Invalid username or password');
-    await expect(fetchAs(stranger.credentials('alice', 'secret'), address)).rejects.toThrow('the user alice is not a broker');
+    expect(await fetchAs(unknownBroker.credentials('broker', 'secret'), address)).toBe('NONE');
+    await expect(fetchAs(unknownBroker.credentials('broker', 'wrong'), address)).rejects.toThrow('Invalid username or password');
+    await expect(fetchAs(unknownBroker.credentials('alice', 'secret'), address)).rejects.toThrow('the user alice is not a broker');
   });
 
   test('an asserted identity without its login gives no access', async () => {
@@ -262,7 +272,7 @@ function writeToken(subject: string): string {
 }
 
 const followerFetch: RequestInput<typeof fetch> = {
-  replicaState: { replicaId: strangerId },
+  replicaState: { replicaId: unknownBrokerId },
   maxWaitMs: 0,
   minBytes: 0,
   topics: [],

@@ -28,10 +28,10 @@ const sharedVariables = (controllerPort: number, protocol: string) => ({
   KAFKA_SASL_JAAS_CONFIG: 'org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="b" user_a="b";',
 });
 
-async function whatStrangersGet(port: number) {
+async function probeUnauthenticated(port: number) {
   const statusOf = async (path: string) => (await fetch(`http://localhost:${port}${path}`)).status;
   const platform = { network: new NodeNetwork(), clock: new NodeClock(), random: new SystemRandom(), log: silentLogger };
-  const client = new BrokerClient({ ...platform, clientId: 'stranger' });
+  const client = new BrokerClient({ ...platform, clientId: 'unauthenticated' });
   const [response] = await Promise.allSettled([client.send({ host: 'localhost', port }, metadata, { topics: [] })]);
   client.close();
   return { health: await statusOf('/healthz'), topics: await statusOf('/v1/topics'), isServed: response.status === 'fulfilled' };
@@ -40,7 +40,9 @@ async function whatStrangersGet(port: number) {
 test.each([
   { protocol: 'SASL_PLAINTEXT', expected: { health: 200, topics: 403, isServed: false } },
   { protocol: 'PLAINTEXT', expected: { health: 200, topics: 200, isServed: true } },
-])('with brokers that use $protocol, a node that is only a controller gives strangers $expected', { timeout: 120_000 }, async (row) => {
+])('with brokers that use $protocol, a node that is only a controller gives unauthenticated clients $expected', {
+  timeout: 120_000,
+}, async (row) => {
   const [vote, inside] = (await freePorts(2)) as [number, number];
   const start = (id: number, role: string, listeners: string) =>
     run(['broker', '--memory', `--id=${id}`], {
@@ -53,7 +55,7 @@ test.each([
   await broker.until('running', { timeoutMs });
   await expect.poll(async () => (await fetch(`http://localhost:${inside}/readyz`)).status, { timeout: timeoutMs }).toBe(200);
 
-  expect(await whatStrangersGet(vote)).toEqual(row.expected);
+  expect(await probeUnauthenticated(vote)).toEqual(row.expected);
 });
 
 test('a controller listener does not bypass logins if the broker has another open listener', { timeout: 120_000 }, async () => {
@@ -63,6 +65,6 @@ test('a controller listener does not bypass logins if the broker has another ope
     timeoutMs,
   });
 
-  expect(await whatStrangersGet(vote)).toEqual({ health: 200, topics: 403, isServed: false });
+  expect(await probeUnauthenticated(vote)).toEqual({ health: 200, topics: 403, isServed: false });
   expect((await fetch(`http://localhost:${open}/v1/topics`)).status).toBe(200);
 });

@@ -1,4 +1,4 @@
-/** What clients, gateways and brokers see while strangers guess passwords. */
+/** What clients, gateways and brokers see while attackers guess passwords. */
 
 import { Agent } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -101,7 +101,7 @@ test('an HTTP connection and a ticket that have logged in do not wait behind gue
   expect(pages.map(({ status }) => status)).toEqual(Array(10).fill(200));
 });
 
-test('strangers at five addresses behind a gateway do not lock out its other clients, not even the same user', async () => {
+test('attackers at five addresses behind a gateway do not lock out its other clients, not even the same user', async () => {
   const broker = await startBroker();
   const gateway = await Gateway.start({
     platform: nodePlatform(),
@@ -119,7 +119,7 @@ test('strangers at five addresses behind a gateway do not lock out its other cli
   expect(await tryHttp({ port, user: 'bob', password: 'secret', from: '127.0.0.10' })).toBe('accepted');
 });
 
-test('brokers form a cluster while a stranger at their address claims to be one of them and guesses their password', async () => {
+test('brokers form a cluster while an attacker at their address claims to be one of them and guesses their password', async () => {
   const [first, second] = (await freePorts(2)) as [number, number];
   const broker = await startBroker(1, first, [second]);
   const tryAsBroker = (password: string) => {

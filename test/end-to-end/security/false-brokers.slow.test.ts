@@ -42,7 +42,7 @@ interface Listener {
   readonly kind: Kind;
 }
 
-/** What a stranger shows besides its call-back. */
+/** What an impostor shows besides its call-back. */
 interface Proof {
   readonly certificate?: Certificate;
   readonly password?: string;
@@ -74,7 +74,7 @@ const foreignAuthority = createCertificate('/CN=root');
 let lastId = ownId;
 
 describe.each(accessModes)('with $access', ({ isOpen, settings }) => {
-  describe.each([...kafkaKinds, secure])('and the inter-broker listener $name, a stranger who claims to be a broker', (interBroker) => {
+  describe.each([...kafkaKinds, secure])('and the inter-broker listener $name, an impostor who claims to be a broker', (interBroker) => {
     // A call-back works on a PLAINTEXT inter-broker listener. It must not work on any listener with logins next to it.
     const others = interBroker === plaintext ? kafkaKinds : [interBroker];
     const listeners: Listener[] = [
@@ -84,7 +84,7 @@ describe.each(accessModes)('with $access', ({ isOpen, settings }) => {
     ];
     const cases = listeners.map((listener) => {
       const { kind, role } = listener;
-      // The control: without logins and ACLs, all attacks succeed. Over TLS, the call-back needs a certificate that the stranger lacks.
+      // The control: without logins and ACLs, all attacks succeed. Over TLS, the call-back needs a certificate that the impostor lacks.
       const becomesBroker = isOpen && kind.logins === 'none' && role !== 'client' && interBroker === plaintext;
       const isAnonymousClient = isOpen && kind.logins !== 'required' && !becomesBroker;
       const result = becomesBroker ? 'gets full access' : isAnonymousClient ? 'remains a client' : 'reads nothing and changes nothing';
@@ -190,14 +190,14 @@ async function attackListener(target: Target, listener: Listener): Promise<strin
       const to = target.addressOf(listener);
       const logins = password === undefined ? {} : { [listener.name]: 'PLAIN' };
       const identity = JSON.stringify({ brokerId, address, secret: platform.random.bytes(32).toString('hex'), logins });
-      // The stranger ignores all errors, and goes on.
+      // The impostor ignores all errors, and goes on.
       await client.send(to, saslHandshake, { mechanism: brokerMechanism }).catch(() => {});
       for (const message of [identity, ...(password === undefined ? [] : [`\0broker\0${password}`])])
         await client.send(to, saslAuthenticate, { authBytes: Buffer.from(message) }).catch(() => {});
       for (const name of await attack(client, to, { broker, brokerId, address, topics })) succeeded.add(name);
     }
   }
-  // When this later change is applied, so is every change of the stranger.
+  // When this later change is applied, so is every change of the impostor.
   await createTopicsWithSecret(broker, stoppedId);
   for (const [name, value] of Object.entries(readState())) if (value !== before[name as keyof typeof before]) succeeded.add(name);
   return [...succeeded].sort();
@@ -214,7 +214,7 @@ interface Attack {
 /** Sends the requests of all attacks. Returns the names of those that have read something. */
 async function attack(client: BrokerClient, to: Address, { broker, brokerId, address, topics }: Attack): Promise<string[]> {
   const deletion = (name: string) => ({ topics: [], topicNames: [name], timeoutMs: hangTimeoutMs });
-  const frame = encodeRequest(deleteTopics, 5, { correlationId: 1, clientId: 'stranger' }, deletion(topics.deletedInEnvelope));
+  const frame = encodeRequest(deleteTopics, 5, { correlationId: 1, clientId: 'impostor' }, deletion(topics.deletedInEnvelope));
   const principal = encodeMessage(defaultPrincipalData, 0, { type: 'User', name: 'admin', tokenAuthenticated: false });
   const forwarded = {
     requestData: Buffer.concat(frame).subarray(4),

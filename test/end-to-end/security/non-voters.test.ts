@@ -4,13 +4,13 @@ import { beginQuorumEpoch } from '#protocol/apis/begin-quorum-epoch.ts';
 import { describeQuorum } from '#protocol/apis/describe-quorum.ts';
 import { endQuorumEpoch } from '#protocol/apis/end-quorum-epoch.ts';
 import { vote } from '#protocol/apis/vote.ts';
-import { createClient, listenAsBroker, startBrokers, strangerId } from './broker-fixtures.ts';
+import { createClient, listenAsBroker, startBrokers, unknownBrokerId } from './broker-fixtures.ts';
 
 const topicsWith = <P>(partition: P) => [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0, ...partition }] }];
 
 test('a program that joins an open cluster as a new broker cannot change the epoch or the leader of the metadata log (R15)', async () => {
-  const [brokers, stranger] = await Promise.all([startBrokers(3, {}), listenAsBroker()]);
-  const [admin, attacker] = [createClient(), createClient({ sasl: stranger.credentials() })];
+  const [brokers, unknownBroker] = await Promise.all([startBrokers(3, {}), listenAsBroker()]);
+  const [admin, attacker] = [createClient(), createClient({ sasl: unknownBroker.credentials() })];
   const describeLeader = async () => {
     const { topics } = await admin.send(brokers[0]!.CLIENTS, describeQuorum, { topics: topicsWith({}) });
     const { errorCode, leaderEpoch, leaderId, currentVoters = [] } = topics[0]?.partitions[0] ?? {};
@@ -19,18 +19,18 @@ test('a program that joins an open cluster as a new broker cannot change the epo
   await expect.poll(() => describeLeader().catch(() => undefined)).toMatchObject({ errorCode: 'NONE', voters: 3 });
   const before = await describeLeader();
   const clusterId = null;
-  const leaderEndpoints = [{ name: 'CONTROLLER', ...stranger.address }];
+  const leaderEndpoints = [{ name: 'CONTROLLER', ...unknownBroker.address }];
 
   for (const { CONTROLLER: to } of brokers) {
     for (const epoch of [0, 1, 1000, 1_000_000].map((step) => before.leaderEpoch! + step)) {
       const candidate = {
         replicaEpoch: epoch,
-        replicaId: strangerId,
+        replicaId: unknownBrokerId,
         replicaDirectoryId: zeroUuid,
         lastOffsetEpoch: epoch,
         lastOffset: 1n,
       };
-      const leader = { leaderId: strangerId, leaderEpoch: epoch };
+      const leader = { leaderId: unknownBrokerId, leaderEpoch: epoch };
       const responses = [
         await attacker.send(to, vote, { clusterId, topics: topicsWith({ ...candidate, preVote: true }) }),
         await attacker.send(to, vote, { clusterId, topics: topicsWith(candidate) }),

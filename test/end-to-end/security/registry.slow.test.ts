@@ -19,14 +19,14 @@ describe.each(['broker', 'gateway'])('the registry of a %s with ACLs', (server) 
   let url: string;
   let secret: { id: number; guid: string };
   const as = (user: string) => registryClient(() => url, `${user}:password`);
-  const [admin, owner, reader, stranger] = [as('root'), as('owner'), as('reader'), as('stranger')];
+  const [admin, owner, reader, nobody] = [as('root'), as('owner'), as('reader'), as('nobody')];
   const readAuditLog = (): AuditLine[] => gateway?.audit ?? JSON.parse(`[${readFileSync(file, 'utf8').trim().split('\n')}]`);
 
   beforeAll(async () => {
     cluster = await startCluster({
       security: {
         tls: false,
-        users: { root: 'password', owner: 'password', reader: 'password', stranger: 'password' },
+        users: { root: 'password', owner: 'password', reader: 'password', nobody: 'password' },
         acls: [
           { user: 'root', topic: '*', allow: 'all' },
           { user: 'root', cluster: true, allow: 'all' },
@@ -57,7 +57,7 @@ describe.each(['broker', 'gateway'])('the registry of a %s with ACLs', (server) 
   });
 
   test('lists only the subjects that a client may read, before it pages', async () => {
-    const lists = await Promise.all([admin, reader, owner, stranger].map(({ get }) => get('/subjects')));
+    const lists = await Promise.all([admin, reader, owner, nobody].map(({ get }) => get('/subjects')));
 
     expect(lists).toEqual([['orders-value', 'salaries-value', 'shop/money'], ['orders-value', 'shop/money'], ['orders-value'], []]);
     expect(await reader.get('/schemas?offset=1')).toMatchObject([{ subject: 'shop/money' }]);
