@@ -1,8 +1,8 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { diskPersonalityNames } from '#platform';
-import { findWitness } from './command/find-witness.ts';
-import { replayWitnesses } from './command/replay-witnesses.ts';
+import { findWitness } from './command/find-counterexample.ts';
+import { replayWitnesses } from './command/replay-counterexamples.ts';
 import { runManySeeds } from './command/run-many.ts';
 import { runOnePlan } from './command/run-one.ts';
 import { runShrinkCommand } from './command/run-shrink.ts';

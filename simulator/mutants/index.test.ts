@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { mutants } from './index.ts';
 import { replaceGetter, replaceMethod, replaceValue, withMutant } from './mutant.ts';
-import { adviseToFindWitness, readWitnessPlans } from './plan-witnesses.ts';
-import { testWitnesses } from './test-witnesses.ts';
+import { adviseToFindWitness, readWitnessPlans } from './plan-counterexamples.ts';
+import { testWitnesses } from './test-counterexamples.ts';
 
 const simulator = join(import.meta.dirname, '..');
 const read = (path: string) => readFileSync(join(simulator, path), 'utf8');

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import type { JsonTestResults } from 'vitest/node';
 import { noteForCi } from '../../test/support/ci-notes.ts';
 import { run } from '../../test/support/processes.ts';
-import { adviseToFindWitness, type Catch, findCatchingSeed, readWitnessPlans, seedsPerWitness } from '../mutants/plan-witnesses.ts';
-import { type TestWitness, testWitnesses } from '../mutants/test-witnesses.ts';
+import { adviseToFindWitness, type Catch, findCatchingSeed, readWitnessPlans, seedsPerWitness } from '../mutants/plan-counterexamples.ts';
+import { type TestWitness, testWitnesses } from '../mutants/test-counterexamples.ts';
 import type { Plan } from '../plan/plan.ts';
 import { runPlan } from '../run-plan.ts';
 
@@ -66,7 +66,7 @@ async function replayTest(mutant: string, witness: TestWitness): Promise<Verdict
     .flatMap(({ assertionResults }) => assertionResults)
     .flatMap(({ failureMessages }) => failureMessages ?? []);
   if (!errors.some((error) => error.includes(failsWith))) {
-    const advice = `update simulator/mutants/test-witnesses.ts, or ${adviseToFindWitness(mutant)}`;
+    const advice = `update simulator/mutants/test-counterexamples.ts, or ${adviseToFindWitness(mutant)}`;
     return { problem: `the test "${name}" does not fail with "${failsWith}"\n  run it again: MUTANT=${mutant} ${again}\n  ${advice}` };
   }
   const { success } = await runTest(witness, '');

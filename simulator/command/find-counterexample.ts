@@ -9,7 +9,7 @@ import {
   seedsPerWitness,
   type WitnessPlan,
   witnessDirectory,
-} from '../mutants/plan-witnesses.ts';
+} from '../mutants/plan-counterexamples.ts';
 import { drawPlan } from '../plan/draw-plan.ts';
 import type { Plan, WorkloadKind } from '../plan/plan.ts';
 import { readPlan, writePlan } from '../plan/plan-file.ts';
@@ -43,7 +43,7 @@ export async function findWitness(mutant: string, options: SearchOptions): Promi
     console.log(`stored in ${path}`);
     return 0;
   }
-  console.log('No witness found. Edit a plan and pass it with --plan, or name a test in simulator/mutants/test-witnesses.ts.');
+  console.log('No witness found. Edit a plan and pass it with --plan, or name a test in simulator/mutants/test-counterexamples.ts.');
   return 1;
 }
 

@@ -7,7 +7,7 @@ import { identifyFailure } from '../shrink.ts';
 import { mutants } from './index.ts';
 import { withMutant } from './mutant.ts';
 
-export const witnessDirectory = relative('.', join(import.meta.dirname, 'witnesses'));
+export const witnessDirectory = relative('.', join(import.meta.dirname, 'counterexamples'));
 
 /** A plan gets several seeds to show its bug, because each change of the brokers changes the order of events. */
 export const seedsPerWitness = 20;
