@@ -27,11 +27,11 @@ const shortenedCommands: readonly { shown: RegExp; instead: string; code: number
   { shown: /^--mutant NAME$/, instead: '--mutant respond-before-sync --seeds 1', code: 1, says: /^FAILED seeds: 1$/m },
   { shown: /^--mutants$/, instead: '--mutants --mutant no-aborted-list', code: 0, says: /^no-aborted-list: caught by T2 /m },
   {
-    shown: /^--find-witness --mutant NAME --workload KIND$/,
+    shown: /^--find-counterexample --mutant NAME --workload KIND$/,
     // No plan catches this mutant, so the command stores nothing.
-    instead: '--find-witness --mutant http-sends-again --workload queues --seeds 0',
+    instead: '--find-counterexample --mutant http-sends-again --workload queues --seeds 0',
     code: 1,
-    says: /^No witness found/m,
+    says: /^No counterexample found/m,
   },
   { shown: /^--workload transactions --seeds 300$/, instead: '--workload transactions --seeds 1', code: 0, says: /^1 passed, 0 failed$/m },
 ];

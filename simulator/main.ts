@@ -1,8 +1,8 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { diskPersonalityNames } from '#platform';
-import { findWitness } from './command/find-counterexample.ts';
-import { replayWitnesses } from './command/replay-counterexamples.ts';
+import { findCounterexample } from './command/find-counterexample.ts';
+import { replayCounterexamples } from './command/replay-counterexamples.ts';
 import { runManySeeds } from './command/run-many.ts';
 import { runOnePlan } from './command/run-one.ts';
 import { runShrinkCommand } from './command/run-shrink.ts';
@@ -26,8 +26,8 @@ const usage = `npm run simulate -- [options]
   --shrink               find a smaller plan that fails in the same way (with --seed or --plan)
   --jobs N               number of processes (default: the number of cores)
   --mutant NAME          add this deliberate bug to the code in src/ first
-  --mutants              check that each deliberate bug is still caught by its stored witness. With --mutant A,B, check only these
-  --find-witness         find and store a plan that catches --mutant. Tries --plan, or the stored plans of --workload and then --seeds new ones
+  --mutants              check that each deliberate bug is still caught by its stored counterexample. With --mutant A,B, check only these
+  --find-counterexample  find and store a plan that catches --mutant. Tries --plan, or the stored plans of --workload and then --seeds new ones
   Mutants: ${Object.keys(mutants).join(', ')}
 Exits with 0 if all seeds pass. Otherwise exits with 1 and prints the failed seeds.`;
 
@@ -44,7 +44,7 @@ const { values } = parseArgs({
     jobs: { type: 'string' },
     mutant: { type: 'string' },
     mutants: { type: 'boolean' },
-    'find-witness': { type: 'boolean' },
+    'find-counterexample': { type: 'boolean' },
     workload: { type: 'string', default: 'records' },
     disk: { type: 'string' },
     worker: { type: 'boolean' },
@@ -79,13 +79,13 @@ async function runWorkload(workload: WorkloadKind): Promise<number> {
   if (disk !== values.disk) return printUsageError(`--disk=${values.disk} is unknown. Use one of ${diskPersonalityNames.join(', ')}.`);
   for (const name of mutant?.split(',') ?? [])
     if (!(name in mutants)) return printUsageError(`--mutant=${name} is unknown. All mutants are listed below.`);
-  if (values.mutants) return replayWitnesses(mutant?.split(',') ?? Object.keys(mutants));
+  if (values.mutants) return replayCounterexamples(mutant?.split(',') ?? Object.keys(mutants));
   if (mutant?.includes(',')) return printUsageError(`--mutant=${mutant} names several mutants. Name one, or add --mutants.`);
   const from = parseWholeNumber('from', values.from ?? '1');
   const seeds = parseWholeNumber('seeds', values.seeds ?? '100');
-  if (values['find-witness']) {
-    if (mutant === undefined) return printUsageError('--find-witness needs --mutant.');
-    return findWitness(mutant, { path: values.plan, workload, disk, from, seeds });
+  if (values['find-counterexample']) {
+    if (mutant === undefined) return printUsageError('--find-counterexample needs --mutant.');
+    return findCounterexample(mutant, { path: values.plan, workload, disk, from, seeds });
   }
   if (mutant !== undefined) mutants[mutant]!.plant();
   if (values.worker) return runWorkerProcess(workload, disk);

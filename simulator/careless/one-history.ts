@@ -41,9 +41,9 @@ export class OneHistoryChecker {
     const earlier = this.#byOffset.get(`${partition}/${record.offset}`);
     this.#byOffset.set(`${partition}/${record.offset}`, record);
     if (earlier === undefined || this.#isForked(record)) return;
-    const witness = this.#findWitness(earlier, record.by);
-    if (witness !== undefined)
-      throw new Violation('C1', `${record.by} reuses the offset of ${describeRecord(earlier)}, although ${witness}`);
+    const evidence = this.#findEvidence(earlier, record.by);
+    if (evidence !== undefined)
+      throw new Violation('C1', `${record.by} reuses the offset of ${describeRecord(earlier)}, although ${evidence}`);
     this.#forks.add(partition);
     this.#note('rollbacks that no reachable disk could reveal');
   }
@@ -102,7 +102,7 @@ export class OneHistoryChecker {
   }
 
   /** Says which disk could have prevented that the leader reuses the offset of a record; undefined if there was none. */
-  #findWitness(record: Acknowledged, leader: string): string | undefined {
+  #findEvidence(record: Acknowledged, leader: string): string | undefined {
     const hosts = this.#hosts;
     const copies = this.#lastCopy.records.has(record.id) ? (this.#lastCopy.findCopies().get(record.id) ?? []) : [];
     this.#watchMetadata();
@@ -116,7 +116,7 @@ export class OneHistoryChecker {
     // A broker without --peers knows nobody whom it could ask, and a cut link hides the others.
     const couldAsk = hosts.cluster.peersOf(leader).length > 0 && hosts.linkOf(leader) === undefined && hosts.linkAgeMs(leader) > contactMs;
     if (!couldAsk && hosts.reachableMs(leader) < contactMs) return undefined;
-    const witness = copies.find(({ host, place }) => place === 'log' && hosts.reachableMs(host) >= contactMs && hosts.isReady(host));
-    return witness && `${witness.host} has it`;
+    const reachable = copies.find(({ host, place }) => place === 'log' && hosts.reachableMs(host) >= contactMs && hosts.isReady(host));
+    return reachable && `${reachable.host} has it`;
   }
 }

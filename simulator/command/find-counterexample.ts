@@ -3,12 +3,12 @@ import { join, relative } from 'node:path';
 import type { DiskPersonalityName } from '#platform';
 import {
   type Catch,
+  type CounterexamplePlan,
+  counterexampleDirectory,
   findCatchingSeed,
-  readWitnessPlans,
+  readCounterexamplePlans,
   runSeries,
-  seedsPerWitness,
-  type WitnessPlan,
-  witnessDirectory,
+  seedsPerCounterexample,
 } from '../mutants/plan-counterexamples.ts';
 import { drawPlan } from '../plan/draw-plan.ts';
 import type { Plan, WorkloadKind } from '../plan/plan.ts';
@@ -28,8 +28,8 @@ interface SearchOptions {
 }
 
 /** Finds a plan that reliably catches a mutant, and stores it in place of the plans that no longer do. Returns the exit code. */
-export async function findWitness(mutant: string, options: SearchOptions): Promise<number> {
-  const stored = readWitnessPlans();
+export async function findCounterexample(mutant: string, options: SearchOptions): Promise<number> {
+  const stored = readCounterexamplePlans();
   const ownPaths = [...stored].filter(([, { catches }]) => catches.some((each) => each.mutant === mutant)).map(([path]) => path);
   const preferred = options.path === undefined ? ownPaths : [relative('.', options.path)];
   for (const [source, plan] of listCandidates(preferred, stored, options)) {
@@ -43,7 +43,7 @@ export async function findWitness(mutant: string, options: SearchOptions): Promi
     console.log(`stored in ${path}`);
     return 0;
   }
-  console.log('No witness found. Edit a plan and pass it with --plan, or name a test in simulator/mutants/test-counterexamples.ts.');
+  console.log('No counterexample found. Edit a plan and pass it with --plan, or name a test in simulator/mutants/test-counterexamples.ts.');
   return 1;
 }
 
@@ -70,25 +70,25 @@ async function findReliableCatcher(plan: Plan, mutant: string, { isSearch }: { i
     const { failure } = await runPlan({ ...plan, seed: seeds[0]! });
     return failure === undefined ? { mutant, by } : { problem: `seed ${seeds[0]} also fails without the mutant: ${failure.message}` };
   }
-  const rates = [...seedsByCatcher].map(([by, { length }]) => `by ${by} with ${length} of ${seedsPerWitness} seeds`);
+  const rates = [...seedsByCatcher].map(([by, { length }]) => `by ${by} with ${length} of ${seedsPerCounterexample} seeds`);
   return { problem: rates.length === 0 ? 'not caught' : `caught too rarely, ${rates.join(', ')}` };
 }
 
 function chooseNewPath(stored: ReadonlyMap<string, Plan>, mutant: string): string {
   for (let number = 1; ; number++) {
-    const path = join(witnessDirectory, `${mutant}${number === 1 ? '' : `-${number}`}.json`);
+    const path = join(counterexampleDirectory, `${mutant}${number === 1 ? '' : `-${number}`}.json`);
     if (!stored.has(path)) return path;
   }
 }
 
-async function removeStaleCatch(path: string, plan: WitnessPlan, mutant: string): Promise<void> {
+async function removeStaleCatch(path: string, plan: CounterexamplePlan, mutant: string): Promise<void> {
   const expected = plan.catches.find((each) => each.mutant === mutant);
   if (expected === undefined || (await findCatchingSeed(plan, expected)).seed !== undefined) return;
   storePlan(path, { ...plan, catches: plan.catches.filter((each) => each !== expected) });
   console.log(`removed from ${path}, where ${expected.by} no longer catches it`);
 }
 
-function storePlan(path: string, plan: WitnessPlan): void {
+function storePlan(path: string, plan: CounterexamplePlan): void {
   if (plan.catches.length === 0) rmSync(path);
   else writeFileSync(path, writePlan(plan));
 }

@@ -3,15 +3,15 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { mutants } from './index.ts';
 import { replaceGetter, replaceMethod, replaceValue, withMutant } from './mutant.ts';
-import { adviseToFindWitness, readWitnessPlans } from './plan-counterexamples.ts';
-import { testWitnesses } from './test-counterexamples.ts';
+import { adviseToFindCounterexample, readCounterexamplePlans } from './plan-counterexamples.ts';
+import { testCounterexamples } from './test-counterexamples.ts';
 
 const simulator = join(import.meta.dirname, '..');
 const read = (path: string) => readFileSync(join(simulator, path), 'utf8');
 const findSources = (pattern: string, text: string) =>
   globSync(pattern, { cwd: simulator }).filter((path) => !path.endsWith('.test.ts') && read(path).includes(text));
-const catches = [...readWitnessPlans().values()].flatMap((plan) => plan.catches);
-const witnessed = new Set([...catches.map(({ mutant }) => mutant), ...Object.keys(testWitnesses)]);
+const catches = [...readCounterexamplePlans().values()].flatMap((plan) => plan.catches);
+const proven = new Set([...catches.map(({ mutant }) => mutant), ...Object.keys(testCounterexamples)]);
 
 const checkersWithoutMutant = [
   // H4: the route copies the offset from the request, and no method that a mutant could replace takes part.
@@ -20,21 +20,23 @@ const checkersWithoutMutant = [
   'workloads/groups-workload.ts',
 ];
 
-test.each(Object.keys(mutants))('the deliberate bug %s can be added to the code, and has a witness', async (name) => {
+test.each(Object.keys(mutants))('the deliberate bug %s can be added to the code, and has a counterexample', async (name) => {
   await withMutant(mutants[name]!, async () => {});
 
-  expect(witnessed.has(name), adviseToFindWitness(name)).toBe(true);
+  expect(proven.has(name), adviseToFindCounterexample(name)).toBe(true);
 });
 
-test('each witness names a mutant and a test that exist', () => {
-  expect([...witnessed].filter((name) => !(name in mutants))).toEqual([]);
-  expect(Object.values(testWitnesses).filter(({ file, name }) => !read(join('..', file)).includes(name))).toEqual([]);
+test('each counterexample names a mutant and a test that exist', () => {
+  expect([...proven].filter((name) => !(name in mutants))).toEqual([]);
+  expect(Object.values(testCounterexamples).filter(({ file, name }) => !read(join('..', file)).includes(name))).toEqual([]);
 });
 
 test('each file that reports violations catches a mutant', () => {
   const unproven = findSources('**/*.ts', 'new Violation(').filter((path) => !catches.some(({ by }) => by.endsWith(` in ${path}`)));
 
-  expect(unproven.sort(), `write a mutant that the checker catches, then ${adviseToFindWitness('NAME')}`).toEqual(checkersWithoutMutant);
+  expect(unproven.sort(), `write a mutant that the checker catches, then ${adviseToFindCounterexample('NAME')}`).toEqual(
+    checkersWithoutMutant,
+  );
 });
 
 test('no mutant changes a table in a way that withMutant cannot undo', () => {

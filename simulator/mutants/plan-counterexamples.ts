@@ -7,10 +7,10 @@ import { identifyFailure } from '../shrink.ts';
 import { mutants } from './index.ts';
 import { withMutant } from './mutant.ts';
 
-export const witnessDirectory = relative('.', join(import.meta.dirname, 'counterexamples'));
+export const counterexampleDirectory = relative('.', join(import.meta.dirname, 'counterexamples'));
 
 /** A plan gets several seeds to show its bug, because each change of the brokers changes the order of events. */
-export const seedsPerWitness = 20;
+export const seedsPerCounterexample = 20;
 
 export interface Catch {
   readonly mutant: string;
@@ -19,19 +19,19 @@ export interface Catch {
 }
 
 /** A stored plan that passes without a mutant, and fails with each of `catches`. */
-export interface WitnessPlan extends Plan {
+export interface CounterexamplePlan extends Plan {
   readonly catches: readonly Catch[];
 }
 
 /** Reads all stored plans, by their paths. */
-export function readWitnessPlans(): Map<string, WitnessPlan> {
-  const paths = readdirSync(witnessDirectory).map((name) => join(witnessDirectory, name));
-  return new Map(paths.sort().map((path) => [path, readPlan(path) as WitnessPlan]));
+export function readCounterexamplePlans(): Map<string, CounterexamplePlan> {
+  const paths = readdirSync(counterexampleDirectory).map((name) => join(counterexampleDirectory, name));
+  return new Map(paths.sort().map((path) => [path, readPlan(path) as CounterexamplePlan]));
 }
 
 /** Runs a plan with a mutant, with one seed after the other. `by` is undefined for a run that passes. */
 export async function* runSeries(plan: Plan, mutant: string): AsyncGenerator<{ seed: number; by: string | undefined }> {
-  for (let seed = plan.seed; seed < plan.seed + seedsPerWitness; seed++) {
+  for (let seed = plan.seed; seed < plan.seed + seedsPerCounterexample; seed++) {
     const { failure } = await withMutant(mutants[mutant]!, () => runPlan({ ...plan, seed }));
     yield { seed, by: failure && identifyCatcher(failure) };
   }
@@ -47,8 +47,8 @@ export async function findCatchingSeed(plan: Plan, expected: Catch): Promise<{ s
   return { seed: undefined, others };
 }
 
-export function adviseToFindWitness(mutant: string, workload = 'KIND'): string {
-  return `find and store a witness: npm run simulate -- --find-witness --mutant ${mutant} --workload ${workload}`;
+export function adviseToFindCounterexample(mutant: string, workload = 'KIND'): string {
+  return `find and store a counterexample: npm run simulate -- --find-counterexample --mutant ${mutant} --workload ${workload}`;
 }
 
 /** Includes the file, because several checkers test the same invariant. */

@@ -1,5 +1,5 @@
 /** A deterministic test that passes without its mutant, and fails with it. */
-export interface TestWitness {
+export interface TestCounterexample {
   readonly file: string;
   /** A part of the test's name. */
   readonly name: string;
@@ -7,8 +7,8 @@ export interface TestWitness {
   readonly failsWith: string;
 }
 
-/** The witnesses of mutants that need a more exact order of events than a plan can give. */
-export const testWitnesses: Readonly<Record<string, TestWitness>> = {
+/** The counterexamples of mutants that need a more exact order of events than a plan can give. */
+export const testCounterexamples: Readonly<Record<string, TestCounterexample>> = {
   'isr-instead-of-maximal-isr': { file: 'simulator/scenarios/in-sync-sets.test.ts', name: 'KAFKA-9672', failsWith: 'P3: ' },
   'fetch-of-any-incarnation': { file: 'simulator/scenarios/in-sync-sets.test.ts', name: 'KAFKA-15221', failsWith: 'P6: ' },
   'truncate-by-one-epoch': { file: 'simulator/scenarios/in-sync-sets.test.ts', name: 'KIP-279', failsWith: 'has ISR' },
