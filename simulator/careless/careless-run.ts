@@ -77,7 +77,7 @@ export class CarelessRun {
     }
     await this.#run(settleMs);
     await this.#waitFor(stopWriters());
-    await this.#checkLiveness(tools, operator.hasSlipped);
+    await this.#checkLiveness(tools, operator.hasErred);
   }
 
   recordFailure(error: unknown): void {
@@ -107,23 +107,22 @@ export class CarelessRun {
     };
   }
 
-  /** The cluster must come back by itself, or after a slip with the help that its messages ask for (C7). */
-  async #checkLiveness(tools: CarelessOperatorOptions, hasSlipped: boolean): Promise<void> {
+  /** The cluster must come back by itself, or after an operator error with the help that its messages ask for (C7). */
+  async #checkLiveness(tools: CarelessOperatorOptions, hasErred: boolean): Promise<void> {
     for (let actions = 0; ; actions++) {
       const problem = await this.#waitUntilLive(tools.client);
       if (problem === undefined) break;
       const messages = readMessages(tools).map(([host, message]) => `\n  ${host}: ${message}`);
       const action = actions < maxActions ? await followAdvice(tools) : undefined;
       if (action === undefined) throw new Violation('C7', `${problem}, and no advice helps${messages.join('')}`);
-      if (!hasSlipped) throw new Violation('C7', `${problem} after documented steps${messages.join('')}`);
+      if (!hasErred) throw new Violation('C7', `${problem} after documented steps${messages.join('')}`);
       if (actions === 0) this.#note('runs that needed an operator');
     }
     const { readCount, acknowledgedCount } = this.workload;
     if (this.#hosts.watchControllers()) this.#note('runs in which restored voters have reused an epoch');
     if (this.#lastCopy.records.size < acknowledgedCount) this.#note('runs with records that no disk has');
     if (readCount < this.#lastCopy.records.size) this.#note('runs with records that were quarantined and reported');
-    if (readCount < this.#lastCopy.records.size && !hasSlipped)
-      throw new Violation('C4', 'records were quarantined after documented steps');
+    if (readCount < this.#lastCopy.records.size && !hasErred) throw new Violation('C4', 'records were quarantined after documented steps');
     if (readCount === acknowledgedCount) this.#note('runs that end with all records served');
   }
 

@@ -29,7 +29,7 @@ export interface CarelessOperatorOptions {
 /** An operator who follows the steps of a plan, and never checks whether they are safe. */
 export class CarelessOperator {
   /** Whether a step has gone beyond what the docs allow, so that the cluster may need help. */
-  hasSlipped = false;
+  hasErred = false;
   /** Whether the brokers and their disks are still those of the start. */
   #hasSameMembers = true;
   readonly #options: CarelessOperatorOptions;
@@ -72,7 +72,7 @@ export class CarelessOperator {
   async #work(how: StepOf<'work'>['how'], planned: readonly HostWork[]): Promise<void> {
     const cluster = this.#cluster;
     const work = planned.filter(({ host }) => cluster.switchedOn.includes(host));
-    if (!this.#isDocumented(work)) this.#slip();
+    if (!this.#isDocumented(work)) this.#noteOperatorError();
     if (work.some(({ change }) => losesData(change))) this.#hasSameMembers = false;
     const stops =
       how === 'clean-stop' ? work.filter(({ host }) => cluster.broker(host) !== undefined).map(({ host }) => cluster.stop(host)) : [];
@@ -86,9 +86,9 @@ export class CarelessOperator {
     for (const { host, downMs } of work) this.#hosts.startLater(host, downMs);
   }
 
-  #slip(): void {
-    if (!this.hasSlipped) this.#options.note('runs with a slip');
-    this.hasSlipped = true;
+  #noteOperatorError(): void {
+    if (!this.hasErred) this.#options.note('runs with an operator error');
+    this.hasErred = true;
   }
 
   /** The docs allow any loss on one broker of a healthy cluster, and a restore of all brokers that start together. Both need `--peers`. */
@@ -149,7 +149,7 @@ export class CarelessOperator {
     const spare = cluster.members.filter(({ duty, incarnation }) => duty === 'off' && incarnation === 0).map(({ name }) => name);
     this.#options.note('clusters grown', `[${spare}] are added`);
     // New brokers wait only 10 s for the old ones.
-    if ((oldDownMs ?? 0) > 8000 || old.some((name) => this.#hosts.reachableMs(name) === 0)) this.#slip();
+    if ((oldDownMs ?? 0) > 8000 || old.some((name) => this.#hosts.reachableMs(name) === 0)) this.#noteOperatorError();
     if (oldDownMs !== null)
       await this.#work(
         'clean-stop',

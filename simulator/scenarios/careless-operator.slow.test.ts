@@ -116,7 +116,7 @@ test.each([2, 3, 4])('%i brokers that start together from copies of different ag
   const result = await runSteps(count, [...copies, { kind: 'work', how: 'kill', hosts: restored }]);
 
   expectNoFailure(result);
-  expect(result.counts).not.toHaveProperty('runs with a slip');
+  expect(result.counts).not.toHaveProperty('runs with an operator error');
 });
 
 test('a broker stops instead of following restored voters that lack its committed metadata', { timeout: 120_000 }, async () => {

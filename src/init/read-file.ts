@@ -28,7 +28,7 @@ export async function readInitFile(file: string, context: ReadContext): Promise<
   const document = yaml.parseDocument(text, { lineCounter: lines, prettyErrors: false, merge: true, stringKeys: true });
   const syntaxErrors = prepare(yaml, document).map(({ offset, problem }) => ({ ...lines.linePos(offset), problem }));
   if (syntaxErrors.length > 0) {
-    // One slip often causes several errors in its line.
+    // One typo often causes several errors in its line.
     const firstOfLines = [...Map.groupBy(syntaxErrors, ({ line }) => line).values()].map(([first]) => first!);
     throw new InitError(firstOfLines.map(({ line, col, problem }) => `${file}:${line}:${col}: ${problem}.`));
   }
