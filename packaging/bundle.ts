@@ -67,7 +67,7 @@ const reducedFiles: Readonly<Record<string, string>> = {
 };
 
 /** Bundled libraries get the real timers instead of these globals, so that a test's fake timers or jsdom do not stop them. */
-const realTimersFile = moduleId('src/platform/node/tricks/real-timers.ts');
+const realTimersFile = moduleId('src/platform/node/optimizations/real-timers.ts');
 const realGlobalsFile = moduleId('packaging/real-globals.ts');
 const realTimers: Record<string, [file: string, name: string]> = {
   ...Object.fromEntries(

@@ -1,6 +1,6 @@
 import module from 'node:module';
-import { openCodeDirectory } from '#platform/node/tricks/code-directory.ts';
-import { setHeapFlags } from '#platform/node/tricks/heap-flags.ts';
+import { openCodeDirectory } from '#platform/node/optimizations/code-directory.ts';
+import { setHeapFlags } from '#platform/node/optimizations/heap-flags.ts';
 
 // Keep compiled code between runs, so that the next start is faster. Deno lacks this function.
 const codeDirectory = openCodeDirectory('node');

@@ -26,7 +26,7 @@ const importedByAll = [
   '#platform/steps.ts',
   '#platform/built-in-types.ts',
   '#platform/node/wasm-code.ts',
-  '#platform/node/tricks/trick.ts',
+  '#platform/node/optimizations/optimization.ts',
 ];
 const storageLayers = 'format disk segment producers journal durability read recovery log cleaner repair directory'.split(' ');
 

@@ -94,4 +94,4 @@ jobs:
         with: { node-version: latest, package-manager-cache: false }
       - run: npm ci
       # Vitest itself runs on the project's Node.js, which npx puts first on PATH.
-      - run: NEWEST_NODE="$(command -v node)" npx vitest run test/packaging/package/active-tricks.test.ts
+      - run: NEWEST_NODE="$(command -v node)" npx vitest run test/packaging/package/active-optimizations.test.ts

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { collectGarbage } from '#platform/node/tricks/heap-flags.ts';
+import { collectGarbage } from '#platform/node/optimizations/heap-flags.ts';
 import { ByteParts } from './byte-parts.ts';
 
 test('a million parts of one byte need little memory', () => {

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { performance } from './node/tricks/real-timers.ts';
+import { performance } from './node/optimizations/real-timers.ts';
 import { type PoolWork, ThreadPool } from './thread-pool.ts';
 
 test.each<{ threads: number; kinds: PoolWork[]; expected: number }>([

@@ -1,5 +1,5 @@
 import { getOrInsert } from './get-or-insert.ts';
-import { performance } from './node/tricks/real-timers.ts';
+import { performance } from './node/optimizations/real-timers.ts';
 import { Semaphore } from './semaphore.ts';
 
 /** Work that can occupy a thread for long. Each kind has its own queue, so a hanging NAS or a replay does not stop the others. */

@@ -1,5 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
-import { wallClockMs } from './node/tricks/real-timers.ts';
+import { wallClockMs } from './node/optimizations/real-timers.ts';
 
 /** TLS settings of an outgoing connection. Certificates and keys are in PEM format. */
 export interface ClientTls {

@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module';
-import { Trick } from '#platform/node/tricks/trick.ts';
+import { Trick } from '#platform/node/optimizations/optimization.ts';
 import { wasmCrc32c } from './wasm.ts';
 
 type ChecksumFunction = (bytes: Uint8Array) => number;

@@ -1,7 +1,7 @@
 /** Vitest runs this before each test file. */
 import fc from 'fast-check';
 import { afterAll, vi } from 'vitest';
-import { setHeapFlags } from '#platform/node/tricks/heap-flags.ts';
+import { setHeapFlags } from '#platform/node/optimizations/heap-flags.ts';
 import { testSeed } from './seed.ts';
 
 setHeapFlags();

@@ -13,7 +13,7 @@ import {
   truncateSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { requireKoffi } from '#platform/node/tricks/libc.ts';
+import { requireKoffi } from '#platform/node/optimizations/libc.ts';
 
 /** The ioctl EXT4_IOC_SHUTDOWN, and its flag EXT4_GOING_FLAGS_NOLOGFLUSH. */
 const shutdownRequest = 0x8004587d;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { applyRecords, EffectiveConfigs, emptyImage } from '#metadata';
 import { configRecord } from '#metadata/testing.ts';
-import { isCollected } from '#platform/node/tricks/testing.ts';
+import { isCollected } from '#platform/node/optimizations/testing.ts';
 import { TestBroker } from '../testing.ts';
 import { ThrottledReplicas } from './throttled-replicas.ts';
 

@@ -17,7 +17,7 @@ import { abortCommandOf } from '../transaction/transactions.ts';
 import { portProblem } from '../up/free-ports.ts';
 import { openBrokerProbes } from './broker-probes.ts';
 import { diskFinding, nodeVersionFinding, portFinding } from './machine-findings.ts';
-import { tricksFinding } from './tricks-finding.ts';
+import { tricksFinding } from './optimizations-finding.ts';
 
 export interface DoctorFlags extends AdminFlags {
   data?: string;

@@ -1,7 +1,7 @@
 /** The program of the record thread. It searches batches, and works on the payloads that take too long for the main thread. */
 import { getPriority, setPriority } from 'node:os';
 import { parentPort } from 'node:worker_threads';
-import { collectGarbage } from '#platform/node/tricks/heap-flags.ts';
+import { collectGarbage } from '#platform/node/optimizations/heap-flags.ts';
 import { KafkaError } from '#protocol/records/index.ts';
 import { PayloadError, PayloadLimitError } from '#schemas/model/errors.ts';
 import { runPayloadTask } from '../schemas/payload-tasks.ts';

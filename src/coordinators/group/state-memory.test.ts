@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { isCollected } from '#platform/node/tricks/testing.ts';
+import { isCollected } from '#platform/node/optimizations/testing.ts';
 import { StateMemory } from '../runtime/index.ts';
 import { createTopics, encodeSubscription, TestCoordinator } from './testing.ts';
 

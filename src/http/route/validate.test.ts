@@ -1,7 +1,7 @@
 import type { FastifyRequest } from 'fastify';
 import Type from 'typebox';
 import { describe, expect, test } from 'vitest';
-import { isCollected } from '#platform/node/tricks/testing.ts';
+import { isCollected } from '#platform/node/optimizations/testing.ts';
 import { readRecordRoutes } from '../records/read-routes.ts';
 import { v1Api } from './apis.ts';
 import type { Route } from './route.ts';

@@ -1,7 +1,7 @@
 import { ConnectionEvents } from '../connection-events.ts';
 import type { Address, Connection } from '../network.ts';
 import { NetworkError } from '../network-errors.ts';
-import { setImmediate } from '../node/tricks/real-timers.ts';
+import { setImmediate } from '../node/optimizations/real-timers.ts';
 import { maxPendingWriteBytes } from '../write-buffer-limit.ts';
 
 /**

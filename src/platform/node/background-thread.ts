@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads';
-import { setV8Flag } from './tricks/heap-flags.ts';
-import { clearTimeout, setTimeout } from './tricks/real-timers.ts';
+import { setV8Flag } from './optimizations/heap-flags.ts';
+import { clearTimeout, setTimeout } from './optimizations/real-timers.ts';
 
 /** A thread without tasks ends after this time. It takes about 30 MB, so it ends sooner if its memory is limited. */
 const idleMs = { usual: 30_000, withLimit: 2_000 };

@@ -1,7 +1,7 @@
 import { uptime } from 'node:os';
 import type { Clock, Timer } from '../clock.ts';
 import { Scheduler } from '../scheduler.ts';
-import { clearTimeout, performance, setImmediate, setTimeout, wallClockMs } from './tricks/real-timers.ts';
+import { clearTimeout, performance, setImmediate, setTimeout, wallClockMs } from './optimizations/real-timers.ts';
 
 /** Maximum delay of setTimeout. A timeout with a longer delay fires immediately. */
 const maxTimeoutMs = 2 ** 31 - 1;

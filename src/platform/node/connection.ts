@@ -9,9 +9,9 @@ import type { PeerCertificate } from '../tls.ts';
 import { maxPendingWriteBytes } from '../write-buffer-limit.ts';
 import { LargeWrites } from './large-writes.ts';
 import { toNetworkError } from './network-error.ts';
+import { plainDescriptorOf, readDirectly, writeDirectly } from './optimizations/direct-socket.ts';
+import { clearTimeout, setTimeout } from './optimizations/real-timers.ts';
 import type { TlsServer } from './tls-server.ts';
-import { plainDescriptorOf, readDirectly, writeDirectly } from './tricks/direct-socket.ts';
-import { clearTimeout, setTimeout } from './tricks/real-timers.ts';
 import { keepUnreadPartsJoined } from './unread-parts.ts';
 
 /** A connection that uses a Node socket. The socket must have been created with `allowHalfOpen`. */

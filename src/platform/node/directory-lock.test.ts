@@ -7,7 +7,7 @@ import { Worker } from 'node:worker_threads';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NodeDisk } from './disk.ts';
 import { currentProcess, isHolderRunning, type LockHolder, parseLockHolder } from './lock-holder.ts';
-import { openCodeDirectory } from './tricks/code-directory.ts';
+import { openCodeDirectory } from './optimizations/code-directory.ts';
 
 /** A program that tries to lock a directory and prints the result. If it holds the lock, it keeps running. */
 const lockHolderProgram = `

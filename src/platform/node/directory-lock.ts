@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import { DiskError, type DiskLock } from '../disk.ts';
 import { errorCode, runDiskOperation } from './disk-error.ts';
 import { currentProcess, describeLockHolder, isHolderRunning, type LockHolder, parseLockHolder } from './lock-holder.ts';
-import { type FileLock, lockFile } from './tricks/file-lock.ts';
+import { type FileLock, lockFile } from './optimizations/file-lock.ts';
 
 /*
  * A data directory is locked with a kernel lock on its file `.lock`. The file `.lock-holder` says which process has the lock, for the error

@@ -6,7 +6,7 @@ import { type PoolWork, threadPool } from '../thread-pool.ts';
 import { block } from './block.ts';
 import { runDiskOperation, toDiskError } from './disk-error.ts';
 import type { OpenFiles, ReopenableFile } from './open-files.ts';
-import { loadLibc } from './tricks/libc.ts';
+import { loadLibc } from './optimizations/libc.ts';
 
 const writeThroughFlags = fs.constants.O_WRONLY | fs.constants.O_DSYNC;
 

@@ -12,7 +12,7 @@ import { lockDirectory } from './directory-lock.ts';
 import { errorCode, runDiskOperation, toDiskError } from './disk-error.ts';
 import { NodeDiskFile } from './disk-file.ts';
 import { type OpenFiles, openFilesOfThisProcess } from './open-files.ts';
-import { setTimeout } from './tricks/real-timers.ts';
+import { setTimeout } from './optimizations/real-timers.ts';
 
 /** Permissions of new files: readable by the group, for backups and monitoring, but not by other users. */
 const fileMode = 0o640;

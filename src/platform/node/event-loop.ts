@@ -1,4 +1,4 @@
-import { performance } from './tricks/real-timers.ts';
+import { performance } from './optimizations/real-timers.ts';
 
 /**
  * Measures how idle the event loop is. `measure` returns the idle fraction of the time since the previous call, from 0 to 1. The first call

@@ -1,6 +1,6 @@
 import { isBytes } from '../built-in-types.ts';
 import type { FileRange } from '../disk.ts';
-import { setImmediate } from './tricks/real-timers.ts';
+import { setImmediate } from './optimizations/real-timers.ts';
 
 /**
  * Maximum bytes to send in one turn of the event loop. Sending a response of 3 MB takes 1 to 2 ms, because the kernel copies the bytes and

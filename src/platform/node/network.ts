@@ -12,8 +12,8 @@ import { descriptorLimits } from './descriptor-limits.ts';
 import { errorCode } from './disk-error.ts';
 import { lazyTls } from './lazy-tls.ts';
 import { toNetworkError } from './network-error.ts';
+import { limitSocketBuffers } from './optimizations/limit-socket-buffers.ts';
 import { clientTlsOptions } from './tls-options.ts';
-import { limitSocketBuffers } from './tricks/limit-socket-buffers.ts';
 
 /** Maximum attempts to find a port that is free on all hosts. */
 const maxPortAttempts = 32;

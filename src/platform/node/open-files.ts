@@ -1,8 +1,8 @@
 import { Semaphore } from '../semaphore.ts';
 import { descriptorLimits } from './descriptor-limits.ts';
 import { errorCode } from './disk-error.ts';
+import { setTimeout } from './optimizations/real-timers.ts';
 import { PathTree } from './path-tree.ts';
-import { setTimeout } from './tricks/real-timers.ts';
 
 /** A file that can close its descriptor while it is not used, and open it again. */
 export interface ReopenableFile {

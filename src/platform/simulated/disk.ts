@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { PendingChanges } from '../busy-files.ts';
 import type { DiskLock } from '../disk.ts';
-import { wallClockMs } from '../node/tricks/real-timers.ts';
+import { wallClockMs } from '../node/optimizations/real-timers.ts';
 import { RetryingDisk } from '../retrying-disk.ts';
 import type { DiskOperation, FaultScope } from './disk-faults.ts';
 import type { CrashMode, DirectoryImage, DiskImageEvent } from './disk-image.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Heap } from '../heap.ts';
-import { setImmediate } from '../node/tricks/real-timers.ts';
+import { setImmediate } from '../node/optimizations/real-timers.ts';
 import { type EventOwner, runsBefore, type SimulatedEvent } from './events.ts';
 
 /** Reason why {@link EventScheduler.run} has ended: `forMs` has passed, `until` returned true, or no events were left. */

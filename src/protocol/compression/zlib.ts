@@ -3,7 +3,7 @@
 // Do not import zlib functions by name, because old Node versions lack some of them.
 // In such a version, an import by name would fail before the program can report that Node is too old.
 import zlib from 'node:zlib';
-import { Trick } from '#platform/node/tricks/trick.ts';
+import { Trick } from '#platform/node/optimizations/optimization.ts';
 import { decodeAtOnce, encodeAtOnce } from './at-once.ts';
 import { MalformedDataError } from './failures.ts';
 import { chunkBytes, type DecoderOutput, type Encoder, type Format, noBytes } from './format.ts';

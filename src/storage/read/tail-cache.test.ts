@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isCollected } from '#platform/node/tricks/testing.ts';
+import { isCollected } from '#platform/node/optimizations/testing.ts';
 import { RecordBatch } from '#protocol';
 import { batchOf, textsOf } from '../testing.ts';
 import { type PartitionTail, TailCache } from './tail-cache.ts';

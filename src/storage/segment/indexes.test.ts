@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { silentLogger } from '#platform';
-import { isCollected } from '#platform/node/tricks/testing.ts';
+import { isCollected } from '#platform/node/optimizations/testing.ts';
 import { buildEndTransactionMarker } from '#protocol';
 import type { LogDirectory, PartitionLog } from '../index.ts';
 import { batchOf, contentOf, createLog, openDirectory, readBatches, startWorld, type World } from '../testing.ts';

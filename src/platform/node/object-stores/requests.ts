@@ -1,6 +1,6 @@
 import type { Clock } from '../../clock.ts';
 import { ObjectStoreError } from '../../object-store.ts';
-import { keepProcessAlive } from '../tricks/real-timers.ts';
+import { keepProcessAlive } from '../optimizations/real-timers.ts';
 
 /** The running requests of a store. Their callers stop waiting after a timeout or {@link close}, even if the work cannot be cancelled. */
 export class Requests {

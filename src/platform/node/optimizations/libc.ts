@@ -2,7 +2,7 @@ import { fsyncSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { getSystemErrorName } from 'node:util';
 import { isMainThread } from 'node:worker_threads';
-import { type Obstacle, Trick } from './trick.ts';
+import { type Obstacle, Trick } from './optimization.ts';
 
 /** Functions of the C library that Node does not offer. */
 export interface Libc {

@@ -1,7 +1,7 @@
 import { lstatSync, mkdirSync, realpathSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join, sep } from 'node:path';
-import { type Obstacle, Trick } from './trick.ts';
+import { type Obstacle, Trick } from './optimization.ts';
 
 const writableByOthers = 0o022;
 const accessibleByOthers = 0o077;

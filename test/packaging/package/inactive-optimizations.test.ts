@@ -6,13 +6,13 @@ import { checkCommands, checkEmbeddedClusters, describeTricks, type SetUp, usePr
 
 const project = useProject();
 
-/** Prepares Node to load log-tricks.cjs and other files of programs/ in each process. `usedTricks` returns the lines of that log. */
+/** Prepares Node to load log-optimizations.cjs and other files of programs/ in each process. `usedTricks` returns the lines of that log. */
 function setUpNode(preloads: readonly string[], variables: NodeJS.ProcessEnv = {}): SetUp & { usedTricks(): string[] } {
   // An empty temporary directory has no compiled code yet.
   const temporary = mkdtempSync(join(project, 'temporary-'));
   const log = join(temporary, 'tricks.log');
   writeFileSync(log, '');
-  const options = ['log-tricks.cjs', ...preloads].map((file) => `--require=${JSON.stringify(join(project, file))}`).join(' ');
+  const options = ['log-optimizations.cjs', ...preloads].map((file) => `--require=${JSON.stringify(join(project, file))}`).join(' ');
   const env = {
     ...userEnvironment,
     KAFKA_LITE_NO_TRICKS: undefined,

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { writeSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
-import { isNode, type Obstacle, Trick } from './trick.ts';
+import { isNode, type Obstacle, Trick } from './optimization.ts';
 
 /** The size of Node's own reads. */
 const readBytes = 64 * 1024;

@@ -5,8 +5,8 @@
 import perfHooks from 'node:perf_hooks';
 import timers from 'node:timers';
 import vm from 'node:vm';
+import { isNode } from './optimization.ts';
 import { createPromiseTimers, type Timers } from './promise-timers.ts';
-import { isNode } from './trick.ts';
 
 /** Jest runs each test file in its own context, and fakes only the globals of that context. */
 const mainGlobals = vm.runInThisContext('globalThis') as typeof globalThis;

@@ -1,4 +1,4 @@
-import { Trick } from './trick.ts';
+import { Trick } from './optimization.ts';
 
 export const earlyFreeing = new Trick();
 
