@@ -21,7 +21,7 @@ const layers = [
 ];
 /** The folders that each file directly in src/ may import. */
 const rootFiles: Record<string, string[]> = { 'main.ts': ['cli', 'platform'], 'index.ts': ['embed'] };
-/** Small files without imports. protocol/ needs them to describe long work, to recognize errors, and for its tricks. */
+/** Small files without imports. protocol/ needs them to describe long work, to recognize errors, and for its optimizations. */
 const importedByAll = [
   '#platform/steps.ts',
   '#platform/built-in-types.ts',

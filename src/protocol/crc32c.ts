@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module';
-import { Trick } from '#platform/node/optimizations/optimization.ts';
+import { Optimization } from '#platform/node/optimizations/optimization.ts';
 import { wasmCrc32c } from './wasm.ts';
 
 type ChecksumFunction = (bytes: Uint8Array) => number;
@@ -24,7 +24,7 @@ export function crc32c(bytes: Uint8Array, from = 0, to = bytes.length): number {
   return loadCrc32c()(from === 0 && to === bytes.length ? bytes : bytes.subarray(from, to));
 }
 
-export const nativeCrc32c = new Trick(() => (loadNativeCrc32c() === undefined ? 'optional package not loaded' : undefined));
+export const nativeCrc32c = new Optimization(() => (loadNativeCrc32c() === undefined ? 'optional package not loaded' : undefined));
 
 /**
  * Loads the CRC-32C function for large inputs, which takes 10 to 20 ms. A broker calls this soon after it has started, so that the first

@@ -17,7 +17,7 @@ import { abortCommandOf } from '../transaction/transactions.ts';
 import { portProblem } from '../up/free-ports.ts';
 import { openBrokerProbes } from './broker-probes.ts';
 import { diskFinding, nodeVersionFinding, portFinding } from './machine-findings.ts';
-import { tricksFinding } from './optimizations-finding.ts';
+import { optimizationsFinding } from './optimizations-finding.ts';
 
 export interface DoctorFlags extends AdminFlags {
   data?: string;
@@ -31,7 +31,7 @@ export async function runDoctor(flags: DoctorFlags): Promise<ExitCode> {
   const findings: Finding[] = [
     { what: 'kafka-lite-cluster', level: 'ok', seen: programVersion() },
     nodeVersionFinding(process.version),
-    await tricksFinding(),
+    await optimizationsFinding(),
   ];
   // When a cluster is checked, its brokers report the free space on their disks. So check a local disk only if --data is given.
   const directory = flags.data ?? (hasBootstrapServers(flags) ? undefined : runsInImage(process.env) ? defaultDataDirectory(disk) : '.');

@@ -2,8 +2,8 @@ import type { Finding } from '#client/health/index.ts';
 import { checkCodeCache, checkDirectSockets, checkKoffi, earlyFreeing, type Obstacle, v8Flags } from '#platform';
 import { nativeCrc32c, streamingZlib } from '#protocol';
 
-/** All tricks, each with a function that returns why it is not active. docs/internals/platform.md describes their fallbacks. */
-const tricks: Record<string, () => Obstacle | undefined | Promise<Obstacle | undefined>> = {
+/** All optimizations, each with a function that returns why it is not active. docs/internals/platform.md describes their fallbacks. */
+const optimizations: Record<string, () => Obstacle | undefined | Promise<Obstacle | undefined>> = {
   zlib: () => streamingZlib.obstacle,
   sockets: checkDirectSockets,
   koffi: checkKoffi,
@@ -16,9 +16,9 @@ const tricks: Record<string, () => Obstacle | undefined | Promise<Obstacle | und
 /** These obstacles mean that Node has changed. The user or the system has chosen the others. */
 const unexpected: readonly (Obstacle | undefined)[] = ['unlisted V8 version', 'probe failed'];
 
-/** Lists the tricks of this process in one line, such as `zlib, sockets on; koffi off (not for this system)`. */
-export async function tricksFinding(): Promise<Finding> {
-  const results = await Promise.all(Object.entries(tricks).map(async ([name, check]) => ({ name, obstacle: await check() })));
+/** Lists the optimizations of this process in one line, such as `zlib, sockets on; koffi off (not for this system)`. */
+export async function optimizationsFinding(): Promise<Finding> {
+  const results = await Promise.all(Object.entries(optimizations).map(async ([name, check]) => ({ name, obstacle: await check() })));
   const seen = Array.from(
     Map.groupBy(results, ({ obstacle }) => obstacle),
     ([obstacle, group]) => {

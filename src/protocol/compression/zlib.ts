@@ -3,7 +3,7 @@
 // Do not import zlib functions by name, because old Node versions lack some of them.
 // In such a version, an import by name would fail before the program can report that Node is too old.
 import zlib from 'node:zlib';
-import { Trick } from '#platform/node/optimizations/optimization.ts';
+import { Optimization } from '#platform/node/optimizations/optimization.ts';
 import { decodeAtOnce, encodeAtOnce } from './at-once.ts';
 import { MalformedDataError } from './failures.ts';
 import { chunkBytes, type DecoderOutput, type Encoder, type Format, noBytes } from './format.ts';
@@ -28,7 +28,7 @@ const maxSmallLevel = 3;
 const zstdEncoderBytes = 12 * 1024 * 1024;
 
 /** The private members of zlib's streams, which {@link Engine} uses. Without them, each batch is coded in one call. */
-export const streamingZlib = new Trick(() =>
+export const streamingZlib = new Optimization(() =>
   Engine.probe('gzip', zlib.gzipSync) && Engine.probe('zstd', zlib.zstdCompressSync) ? undefined : 'probe failed',
 );
 

@@ -1,16 +1,16 @@
-/** Notices when a new version of Node breaks the package, or stops a trick. NEWEST_NODE names its program. Default: this Node */
+/** Notices when a new version of Node breaks the package, or stops an optimization. NEWEST_NODE names its program. Default: this Node */
 import { describe, expect, test } from 'vitest';
-import { checkCommands, checkEmbeddedClusters, describeTricks, type SetUp, useProject, userEnvironment } from './user-project.ts';
+import { checkCommands, checkEmbeddedClusters, describeOptimizations, type SetUp, useProject, userEnvironment } from './user-project.ts';
 
 const node = process.env['NEWEST_NODE'] || process.execPath;
 const env = { ...userEnvironment, KAFKA_LITE_NO_TRICKS: undefined, NODE_DISABLE_COMPILE_CACHE: undefined };
 const setUp: SetUp = { runtime: [node], cwd: useProject(), env };
 
 describe(`the package on ${node}`, { timeout: 220_000 }, () => {
-  test('every trick is active', async () => {
-    const advice = 'See "Tricks" in docs/internals/platform.md';
+  test('every optimization is active', async () => {
+    const advice = 'See "Optimizations" in docs/internals/platform.md';
 
-    expect(await describeTricks(setUp), advice).toMatch(/^ok +Speed tricks: [\w, -]+ on$/);
+    expect(await describeOptimizations(setUp), advice).toMatch(/^ok +Speed tricks: [\w, -]+ on$/);
   });
 
   test('embedded clusters return the records that they have compressed with each codec', () => checkEmbeddedClusters(setUp));

@@ -38,7 +38,7 @@ describe('the single executable', { timeout: 200_000 }, () => {
     expect(existsSync(loadedFile)).toBe(false);
   });
 
-  test('KAFKA_LITE_NO_TRICKS turns off the tricks of the single executable', async () => {
+  test('KAFKA_LITE_NO_TRICKS turns off the optimizations of the single executable', async () => {
     const { stdout } = await run(executable, ['doctor'], { env: { ...env, KAFKA_LITE_NO_TRICKS: 'true' } });
 
     expect(stdout).toMatch(/Speed tricks: [\w, -]+ off \(KAFKA_LITE_NO_TRICKS is set\)\n/);

@@ -79,8 +79,8 @@ export async function checkEmbeddedClusters({ runtime: [program, ...first], cwd,
   expect(JSON.parse(stdout)).toEqual({ memory: read, disk: read, tls: ['orders'] });
 }
 
-/** Returns the line of `doctor` about the tricks. */
-export async function describeTricks({ runtime: [program, ...first], cwd, env }: SetUp): Promise<string> {
+/** Returns the line of `doctor` about the optimizations. */
+export async function describeOptimizations({ runtime: [program, ...first], cwd, env }: SetUp): Promise<string> {
   const { stdout, stderr } = await run(program, [...first, launcherIn(cwd), 'doctor'], { cwd, env });
   return /^.*Speed tricks.*/m.exec(stdout)?.[0] ?? stdout + stderr;
 }

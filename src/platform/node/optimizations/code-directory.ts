@@ -1,14 +1,14 @@
 import { lstatSync, mkdirSync, realpathSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join, sep } from 'node:path';
-import { type Obstacle, Trick } from './optimization.ts';
+import { type Obstacle, Optimization } from './optimization.ts';
 
 const writableByOthers = 0o022;
 const accessibleByOthers = 0o077;
 /** In a directory with this bit, such as /tmp, only the owner of an entry can rename or delete it. */
 const stickyBit = 0o1000;
 
-const codeCache = new Trick();
+const codeCache = new Optimization();
 
 /** Returns the reason why this process keeps no compiled code. */
 export function checkCodeCache(): Obstacle | undefined {

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { writeSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
-import { isNode, type Obstacle, Trick } from './optimization.ts';
+import { isNode, type Obstacle, Optimization } from './optimization.ts';
 
 /** The size of Node's own reads. */
 const readBytes = 64 * 1024;
@@ -11,7 +11,7 @@ const blockBytes = 8 * 1024;
 const maxSharedBytes = blockBytes / 4;
 
 /** The functions below probe each socket, because the private fields exist only on an open one. */
-const directSockets = new Trick(() => (isNode && process.platform !== 'win32' ? undefined : 'not for this system'));
+const directSockets = new Optimization(() => (isNode && process.platform !== 'win32' ? undefined : 'not for this system'));
 
 let readBuffer: Buffer | undefined;
 let block = Buffer.alloc(0);
@@ -61,7 +61,7 @@ export function plainDescriptorOf(socket: Socket): number | undefined {
   return socket.connecting || 'encrypted' in socket ? undefined : descriptorOf(socket);
 }
 
-/** Returns the file descriptor of a socket, from a private field of Node. Undefined without the trick, and after the socket was closed. */
+/** Returns the file descriptor of a socket, from a private field of Node. Undefined without the optimization, and after the socket was closed. */
 export function descriptorOf(socket: (Socket | Server) & { readonly _handle?: { readonly fd?: number } | null }): number | undefined {
   const descriptor = directSockets.isActive ? (socket._handle?.fd ?? -1) : -1;
   return descriptor < 0 ? undefined : descriptor;

@@ -1,6 +1,6 @@
-import { Trick } from './optimization.ts';
+import { Optimization } from './optimization.ts';
 
-export const earlyFreeing = new Trick();
+export const earlyFreeing = new Optimization();
 
 /** Frees the memory of a buffer without waiting for the garbage collector. The buffer must not be in Node's shared pool. */
 export function freeMemory({ buffer }: Buffer): void {

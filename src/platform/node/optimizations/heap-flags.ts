@@ -1,6 +1,6 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { isNode, Trick } from './optimization.ts';
+import { isNode, Optimization } from './optimization.ts';
 
 /**
  * The major versions of V8 that are known to have each flag. V8 cannot be asked for its flags, and prints an error for an unknown one. Add a
@@ -22,7 +22,7 @@ const versionsByFlag = {
 };
 const v8Version = Number.parseInt(process.versions.v8, 10);
 
-export const v8Flags = new Trick(() => {
+export const v8Flags = new Optimization(() => {
   if (!isNode) return 'not for this system';
   return Object.values(versionsByFlag).flat().includes(v8Version) ? undefined : 'unlisted V8 version';
 });

@@ -2,7 +2,7 @@ import { fsyncSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { getSystemErrorName } from 'node:util';
 import { isMainThread } from 'node:worker_threads';
-import { type Obstacle, Trick } from './optimization.ts';
+import { type Obstacle, Optimization } from './optimization.ts';
 
 /** Functions of the C library that Node does not offer. */
 export interface Libc {
@@ -38,7 +38,7 @@ let libc: Libc | undefined;
 let isLoaded = false;
 let isExitGuarded = false;
 
-const koffiCalls = new Trick(() => {
+const koffiCalls = new Optimization(() => {
   if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch)) return 'not for this system';
   try {
     requireNativePackage();

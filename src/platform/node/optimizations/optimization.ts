@@ -1,9 +1,9 @@
-/** Tricks: optimizations with native code or with internals of Node and V8. This file has no imports, because protocol/ needs it too. */
+/** Optimizations with native code or with internals of Node and V8. This file has no imports, because protocol/ needs it too. */
 
-/** The environment variable that turns off all tricks. Child processes and threads inherit it. */
+/** The environment variable that turns off all optimizations. Child processes and threads inherit it. */
 const switchVariable = 'KAFKA_LITE_NO_TRICKS';
 
-/** The reason why a trick is not active. */
+/** The reason why an optimization is not active. */
 export type Obstacle =
   | `${typeof switchVariable} is set`
   | 'NODE_DISABLE_COMPILE_CACHE is set'
@@ -16,12 +16,12 @@ export type Obstacle =
 /** Bun and Deno report a version of V8, and imitate some private fields of Node, but not their meaning. */
 export const isNode = process.versions['bun'] === undefined && process.versions['deno'] === undefined;
 
-/** A trick with a public fallback. It is probed once, on first use. Add each one to the table in cli/doctor/optimizations-finding.ts. */
-export class Trick {
+/** An optimization with a public fallback. It is probed once, on first use. Add each one to the table in cli/doctor/optimizations-finding.ts. */
+export class Optimization {
   readonly #probe: () => Obstacle | undefined;
   #result: { readonly obstacle: Obstacle | undefined } | undefined;
 
-  /** @param probe returns undefined if the trick works. It does not run if the tricks are turned off, and may throw */
+  /** @param probe returns undefined if the optimization works. It does not run if the optimizations are turned off, and may throw */
   constructor(probe: () => Obstacle | undefined = () => undefined) {
     this.#probe = probe;
   }

@@ -1,4 +1,4 @@
-// For --require. Appends each use of a trick to the file in TRICK_LOG, with the command of the process.
+// For --require. Appends each use of an optimization to the file in OPTIMIZATION_LOG, with the command of the process.
 const { appendFileSync } = require('node:fs');
 const nodeModule = require('node:module');
 
@@ -6,7 +6,7 @@ function watch(owner, name, describe) {
   const original = owner[name];
   function value(...args) {
     const use = describe(...args);
-    if (use) appendFileSync(process.env.TRICK_LOG, `${process.argv[2] ?? 'library'}: ${use}\n`);
+    if (use) appendFileSync(process.env.OPTIMIZATION_LOG, `${process.argv[2] ?? 'library'}: ${use}\n`);
     return original.apply(this, args);
   }
   Object.defineProperty(owner, name, { value });
