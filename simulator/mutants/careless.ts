@@ -40,7 +40,7 @@ export const carelessMutants: Readonly<Record<string, Mutant>> = {
     },
   },
   'cold-start-does-not-wait': {
-    breaks: 'a majority of older copies elects a controller before the latest copy has started',
+    breaks: 'a majority with stale data directories elects a controller before the latest voter has started',
     plant() {
       replaceMethod(
         Raft,

@@ -33,8 +33,8 @@ export const dataLossMutants: Readonly<Record<string, Mutant>> = {
     breaks: 'the same after a crash of Apache Kafka, whose checkpoint files lack some logs',
     plant: () => deleteLogsWithoutCheckpoints((has) => has(recoveryPointFile) && !has('.broker-epoch')),
   },
-  'older-copy-stays-eligible': {
-    breaks: 'a broker that was restored from an older copy can become leader',
+  'stale-directory-stays-eligible': {
+    breaks: 'a broker with a stale data directory can become leader',
     plant() {
       replaceGetter(
         LogDirectory.prototype,
@@ -42,7 +42,7 @@ export const dataLossMutants: Readonly<Record<string, Mutant>> = {
         (lastBrokerEpoch) =>
           function (this: LogDirectory) {
             const epoch: bigint = lastBrokerEpoch.call(this);
-            // No registration has a higher epoch than this one, so the controller never sees an older copy.
+            // No registration has a higher epoch than this one, so the controller never sees a stale directory.
             return epoch > 0n ? 2n ** 62n : epoch;
           },
       );

@@ -127,7 +127,7 @@ scenario(
 );
 
 scenario(
-  'a broker that starts from an older copy of its directory does not write to the bucket, although it reaches the same metadata offsets',
+  'a broker that starts from a stale data directory does not write to the bucket, although it reaches the same metadata offsets',
   { brokers: 1, properties, bucket: { key, limits }, seeds: 1, cannotRecover: true },
   async (cluster) => {
     const continueWith = async (value: string) => {

@@ -37,7 +37,7 @@ class Loop {
 }
 
 describe('the budget of a tick', () => {
-  test('while connections arrive, waiting work gives way to them for one budget at a time', async () => {
+  test('while connections arrive, waiting work yields to them for one budget at a time', async () => {
     const loop = new Loop();
     void loop.scheduler.run(loop.work(1000));
     const busyTicks: number[] = [];

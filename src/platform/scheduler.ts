@@ -32,7 +32,7 @@ export class Scheduler {
   #user = '';
   #stepsSinceTimeAdvanced = 0;
   #mustPollAgain = false;
-  /** Monotonic time since which waiting work has given way to {@link pollAgain}. */
+  /** Monotonic time since which waiting work has yielded to {@link pollAgain}. */
   #pollingSince: number | undefined;
 
   constructor(clock: Ticks) {

@@ -135,7 +135,7 @@ export class ListenerPlaces {
  */
 type AdmissionState = 'new' | 'unauthenticated' | 'surplus' | 'placed' | 'closed';
 
-/** The standing of one connection. It stays the same object when the connection turns out to speak HTTP. */
+/** The admission state of one connection. It stays the same object when the connection turns out to speak HTTP. */
 export class Admission {
   connection: AdmittedConnection;
   usesTls = false;

@@ -60,7 +60,7 @@ test.each([
 
 test.each([
   { repair: 'restored', values: ['paid', 'sent'] },
-  { repair: 'restored from an older copy', values: ['paid'] },
+  { repair: 'restored from a snapshot', values: ['paid'] },
   { repair: 'removed, and the topic accepts data loss', values: [] },
 ])('the only replica returns if its corrupt log is $repair', {
   timeout: 120_000,

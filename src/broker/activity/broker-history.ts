@@ -130,7 +130,7 @@ export class BrokerHistory {
     return { time, counters, values, topics };
   }
 
-  /** A topic replaces a tracked one if it is busier. The weights shrink, so that a topic that was busy long ago gives way. */
+  /** A topic replaces a tracked one if it is busier. The weights shrink, so that a topic that was busy long ago is replaced. */
   #addTopics(sampled: ReadonlyMap<string, Amounts>): void {
     const weights = Array.from(new Set([...this.#topics.keys(), ...busiest(sampled)]), (topic) => {
       const amounts = sampled.get(topic);

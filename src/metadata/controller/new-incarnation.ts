@@ -11,7 +11,7 @@ import { changePartitions } from './partition-records.ts';
  * Creates the partition changes for a broker that has restarted. The broker leaves every ISR, because its replicas may have lost records.
  * - After an unclean shutdown, replicas of topics with flush.mode=os cannot become leader, because they may lack acknowledged records
  *   (KIP-966). With flush.mode=fsync, all acknowledged records are on disk.
- * - The same applies to the replicas in which the broker has found a loss, and to all replicas of an older copy of the data directory. Such a
+ * - The same applies to the replicas in which the broker has found a loss, and to all replicas of a stale data directory. Such a
  *   directory has the broker epoch of an earlier registration. If no eligible replica remains, see unclean-recovery.ts.
  * - If the data directory was replaced, the replicas start with empty logs, and leave the ISR and the ELR. The last eligible leader replica
  *   of a partition is an exception: the metadata keeps its old directory. The partition then has no leader until the old directory is back,
@@ -21,14 +21,14 @@ export function newIncarnationRecords(view: MetadataView, request: BrokerRegistr
   const { brokerId, logDirs } = request;
   const known = view.image.brokers.get(brokerId);
   const isUnclean = known === undefined || known.epoch !== request.previousBrokerEpoch;
-  const isOlderCopy = hasOlderCopy(known, request);
+  const isStale = hasStaleDirectory(known, request);
   const lost = new Set(request.lostPartitions.map(({ topic, partition }) => `${topic}-${partition}`));
   const withoutBroker = known === undefined || known.fenced ? view : applyToView(view, [brokerRegistrationChange(known, { fenced: 1 })]);
   const newDirectory = logDirs.length === 1 ? logDirs[0]! : unassignedDirectory;
   return changePartitions(withoutBroker, (partition, topic): PartitionTarget | undefined => {
     if (!partition.replicas.includes(brokerId)) return undefined;
     const mayLackRecords =
-      isOlderCopy ||
+      isStale ||
       lost.has(`${topic.name}-${partition.partition}`) ||
       (isUnclean && view.configs.topic(view.image, topic.name, 'flush.mode') === 'os');
     const isEmpty = isDirectoryReplaced(partition, brokerId, logDirs) && !isLastEligibleReplica(partition, brokerId);
@@ -43,10 +43,10 @@ export function newIncarnationRecords(view: MetadataView, request: BrokerRegistr
 }
 
 /** Whether a broker registers with a data directory from before its last registration, such as a backup. */
-export function hasOlderCopy(known: BrokerImage | undefined, request: BrokerRegistrationRequest): boolean {
+export function hasStaleDirectory(known: BrokerImage | undefined, request: BrokerRegistrationRequest): boolean {
   const storedEpoch = request.storedBrokerEpoch >= 0n ? request.storedBrokerEpoch : request.previousBrokerEpoch;
   if (known === undefined || storedEpoch < 0n) return false;
-  // A new disk has the epoch 0, and is no copy.
+  // A new disk has the epoch 0, and is not stale.
   if (storedEpoch === 0n && !request.logDirs.some((id) => known.directories.includes(id))) return false;
   // A broker can crash after its registration, before it has stored the epoch.
   return storedEpoch < known.epoch && !request.laterIncarnationIds.includes(known.incarnationId);

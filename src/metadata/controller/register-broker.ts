@@ -11,7 +11,7 @@ import { metadataVersionFeature } from '../image/metadata-versions.ts';
 import { brokerRecord, metadataVersionOf } from '../image/records.ts';
 import { defineControllerApi } from './controller-api.ts';
 import { addMissingReplicas } from './missing-replicas.ts';
-import { hasOlderCopy, newIncarnationRecords } from './new-incarnation.ts';
+import { hasStaleDirectory, newIncarnationRecords } from './new-incarnation.ts';
 import { explainInvalidRegistration } from './registration-rules.ts';
 import type { ControllerState, Decision } from './state.ts';
 
@@ -57,7 +57,7 @@ export function* registerBroker(
   if (known === undefined)
     records.push(...(yield* addMissingReplicas(state, broker)), ...newBrokerGoalRecords(state.image, state.configs, broker.id));
   const message = 'a broker has started with an older copy of its data directory: its replicas must catch up before they can lead';
-  const warnings = !isRetry && hasOlderCopy(known, request) ? [{ fields: { brokerId: broker.id }, message }] : [];
+  const warnings = !isRetry && hasStaleDirectory(known, request) ? [{ fields: { brokerId: broker.id }, message }] : [];
   return { records, response: { throttleTimeMs: 0, errorCode: 'NONE', brokerEpoch: epoch }, warnings };
 }
 

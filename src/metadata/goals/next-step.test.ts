@@ -283,7 +283,7 @@ test('a retirement passes over the broker with the least load if its disk has no
 });
 
 test.each([
-  ['fills up gives way to another broker', 0, '2'],
+  ['fills up is replaced by another broker', 0, '2'],
   ['hangs waits', 1e9, '1,3'],
 ])('a move to a disk that %s', (_, freeBytes, expected) => {
   const cluster = new GoalCluster().startBrokers(1, 2, 3).withTopic('orders', [1], [2]);

@@ -23,10 +23,10 @@ export const apiVersionsResponseExtensions = {
 export const brokerRegistrationRequestExtensions = {
   /**
    * The broker epoch that the data directory has stored last; -1 if it is unknown. Unlike `previousBrokerEpoch`, it is also set after a
-   * crash. A lower epoch than that of the last registration shows that the directory is an older copy.
+   * crash. A lower epoch than that of the last registration shows that the directory is stale.
    */
   storedBrokerEpoch: int64({ versions: '0+', tag: 10_000, default: -1n }),
-  /** The incarnations since that epoch was stored. If one of them has registered last, the directory is no older copy. */
+  /** The incarnations since that epoch was stored. If one of them has registered last, the directory is not stale. */
   laterIncarnationIds: array(uuid(), { versions: '0+', tag: 10_001 }),
   /** The replicas in which recovery has found that acknowledged records may be lost. */
   lostPartitions: array({ topic: string('topicName'), partition: int32() }, { versions: '0+', tag: 10_002 }),

@@ -285,7 +285,7 @@ export class LogDirectory {
 
   /**
    * Broker epoch of the last run in this directory, even if that run has crashed; -1n if it is unknown. If the broker has registered with a
-   * higher epoch since then, the directory is an older copy. The epoch is 0n if any partition may have lost records.
+   * higher epoch since then, the directory is stale. The epoch is 0n if any partition may have lost records.
    */
   get lastBrokerEpoch(): bigint {
     return this.#lastRun.marker.brokerEpoch;

@@ -66,7 +66,7 @@ export class CorruptLogError extends KafkaError {
   }
 }
 
-/** The records of a log are intact, but do not fit the metadata, which may have been restored from an older copy. */
+/** The records of a log are intact, but do not fit the metadata, which may be stale after a restore. */
 export class LaterEpochError extends CorruptLogError {}
 
 /**

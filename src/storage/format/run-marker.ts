@@ -21,7 +21,7 @@ export interface RunMarker {
 
 /**
  * Reads the file that a running broker keeps in its data directory. A clean shutdown deletes it, so it shows that this program, and not
- * Apache Kafka, has crashed. It also has the broker epoch, which tells the controller if the directory is an older copy.
+ * Apache Kafka, has crashed. It also has the broker epoch, which tells the controller if the directory is stale.
  * @returns undefined if there is no such file
  */
 export function readRunMarker(disk: Disk, directory: string): RunMarker | undefined {

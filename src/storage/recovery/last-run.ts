@@ -121,7 +121,7 @@ export class LastRun {
     this.#lost.clear();
   }
 
-  /** Like {@link markLost}, for all partitions. The controller treats the directory like an older copy. This needs no disk space. */
+  /** Like {@link markLost}, for all partitions. The controller treats the directory as stale. This needs no disk space. */
   async markOutdated(): Promise<void> {
     const { brokerEpoch, laterIncarnationIds } = this.#marker;
     if (brokerEpoch === outdatedBrokerEpoch && laterIncarnationIds.length === this.#ownIds.length) return;
