@@ -5,7 +5,7 @@ import { type Disk, DiskError, type Environment, InvalidInputError, type UserErr
 /** The user's own settings, from variables, files and flags. */
 export interface MergedSettings {
   /** Setting values by Kafka's setting name. */
-  readonly settings: Map<string, string>;
+  readonly properties: Map<string, string>;
   /** The flag, file or environment variable of each setting, for error messages. */
   readonly sources: ReadonlyMap<string, string>;
 }
@@ -64,17 +64,17 @@ export class SetUp {
 
   /** The value of a setting; undefined if it is missing or empty. */
   get<Name extends string>(name: CheckedName<Name> | 'zookeeper.connect'): string | undefined {
-    return (this.#own.settings.get(name) ?? this.filled.get(name)?.value)?.trim() || undefined;
+    return (this.#own.properties.get(name) ?? this.filled.get(name)?.value)?.trim() || undefined;
   }
 
   /** The user's own settings. */
   get own(): ConfigTexts {
-    return this.#own.settings;
+    return this.#own.properties;
   }
 
   /** Sets a setting, unless it has a value. @param source the variable or file that error messages name */
   fill(name: string, value: string | undefined, source: string): void {
-    if (value !== undefined && !this.#own.settings.has(name) && !this.filled.has(name)) this.filled.set(name, { value, source });
+    if (value !== undefined && !this.#own.properties.has(name) && !this.filled.has(name)) this.filled.set(name, { value, source });
   }
 
   /** The variable, file or flag that a setting comes from. For a missing setting, the variable that would set it. */

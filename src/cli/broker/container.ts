@@ -20,9 +20,9 @@ export function brokerStartOf(flags: BrokerFlags, { environment, hostName }: Hos
     ...readSecurityFlags(flags, environment),
     merge(variables) {
       const merged = readSettings(disk, { file: flags.properties, flags: flags.config ?? [], environment: variables });
-      normalizeListenerNames(merged.settings);
-      replaceOldAuthorizer(merged.settings);
-      if (flags.id !== undefined) merged.settings.set('node.id', flags.id);
+      normalizeListenerNames(merged.properties);
+      replaceOldAuthorizer(merged.properties);
+      if (flags.id !== undefined) merged.properties.set('node.id', flags.id);
       return merged;
     },
   };

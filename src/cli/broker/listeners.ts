@@ -27,10 +27,10 @@ interface ListenerEntry {
 const defaultListenerName = 'PLAINTEXT';
 
 /** Converts the names of listeners in the settings to upper case, as Kafka does. Other code can then compare them exactly. */
-export function normalizeListenerNames(settings: Map<string, string>): void {
+export function normalizeListenerNames(properties: Map<string, string>): void {
   for (const name of ['listeners', 'advertised.listeners', 'inter.broker.listener.name', 'controller.listener.names']) {
-    const normalized = settings.get(name)?.replace(/(?<=^|,)[^:,]+(?=:\/\/|,|$)/g, (listener) => listener.toUpperCase());
-    if (normalized !== undefined) settings.set(name, normalized);
+    const normalized = properties.get(name)?.replace(/(?<=^|,)[^:,]+(?=:\/\/|,|$)/g, (listener) => listener.toUpperCase());
+    if (normalized !== undefined) properties.set(name, normalized);
   }
 }
 
@@ -42,19 +42,19 @@ export function normalizeListenerNames(settings: Map<string, string>): void {
  */
 export function readListeners(
   flags: { port?: string; listen?: string[]; advertise?: string },
-  settings: ConfigTexts,
+  properties: ConfigTexts,
   hostName = 'localhost',
 ): Listeners {
-  const listed = parseListeners('listeners', settings);
-  const controllers = new Set(splitList(settings.get('controller.listener.names')));
-  const main = findMainListener(listed, controllers, settings);
+  const listed = parseListeners('listeners', properties);
+  const controllers = new Set(splitList(properties.get('controller.listener.names')));
+  const main = findMainListener(listed, controllers, properties);
   // Like in Kafka, a listener without a name is named after its protocol.
-  const name = main?.name ?? settings.get('security.inter.broker.protocol') ?? defaultListenerName;
+  const name = main?.name ?? properties.get('security.inter.broker.protocol') ?? defaultListenerName;
   const port = flags.port === undefined ? main?.port : parsePort('--port', flags.port, 0);
   if (port === undefined) throw new CliError('--port is missing. See --help.', exitCodes.usage);
   const hosts = flags.listen?.map(parseListenHost) ?? main?.hosts ?? loopbackHosts;
   const others = listed.filter((listener) => listener !== main && listener.port !== port);
-  const advertised = advertisedListeners(settings, [name, ...others.map((other) => other.name)], hostName);
+  const advertised = advertisedListeners(properties, [name, ...others.map((other) => other.name)], hostName);
   const advertisedMain = advertised.get(name);
   return {
     name,
@@ -77,13 +77,13 @@ export function readListeners(
 function findMainListener(
   listed: readonly ListenerEntry[],
   controllers: ReadonlySet<string>,
-  settings: ConfigTexts,
+  properties: ConfigTexts,
 ): ListenerEntry | undefined {
   if (listed.length === 0) return undefined;
-  if (!rolesOf(settings).isBroker) return listed.find(({ name }) => controllers.has(name)) ?? listed[0];
+  if (!rolesOf(properties).isBroker) return listed.find(({ name }) => controllers.has(name)) ?? listed[0];
   const protocol =
-    settings.get('security.inter.broker.protocol') ?? (controllers.has(defaultListenerName) ? undefined : defaultListenerName);
-  const interBrokerName = settings.get('inter.broker.listener.name') ?? listed.find(({ name }) => name === protocol)?.name;
+    properties.get('security.inter.broker.protocol') ?? (controllers.has(defaultListenerName) ? undefined : defaultListenerName);
+  const interBrokerName = properties.get('inter.broker.listener.name') ?? listed.find(({ name }) => name === protocol)?.name;
   const main = listed.find(({ name }) => (interBrokerName === undefined ? !controllers.has(name) : name === interBrokerName));
   if (main !== undefined) return main;
   if (interBrokerName === undefined) return listed[0];
@@ -110,10 +110,10 @@ export function findSpecificHost(hosts: readonly string[]): string | undefined {
   return external ?? (acceptsLocalhost ? undefined : hosts[0]);
 }
 
-function advertisedListeners(settings: ConfigTexts, names: readonly string[], hostName: string): Map<string, Address> {
+function advertisedListeners(properties: ConfigTexts, names: readonly string[], hostName: string): Map<string, Address> {
   const advertised = new Map<string, Address>();
-  for (const { name, hosts, port } of parseListeners('advertised.listeners', settings)) {
-    const whole = settings.get('advertised.listeners')!;
+  for (const { name, hosts, port } of parseListeners('advertised.listeners', properties)) {
+    const whole = properties.get('advertised.listeners')!;
     const host = hosts === wildcardAddresses ? hostName : hosts[0]!;
     if (!names.includes(name)) throw new UsageError('advertised.listeners', whole, `unknown listener ${name}`, `Use ${names.join(', ')}`);
     if (wildcardAddresses.includes(host)) throw new UsageError('advertised.listeners', whole, `${name} has no specific host`, 'Add a host');
@@ -127,8 +127,8 @@ function advertisedListeners(settings: ConfigTexts, names: readonly string[], ho
  * Parses a list of listeners. Entries with the same name and port become one listener that listens on several addresses.
  * @throws UsageError
  */
-function parseListeners(setting: string, settings: ConfigTexts): ListenerEntry[] {
-  const text = settings.get(setting) ?? '';
+function parseListeners(setting: string, properties: ConfigTexts): ListenerEntry[] {
+  const text = properties.get(setting) ?? '';
   const listed: ListenerEntry[] = [];
   for (const entry of splitList(text)) {
     const [, name, bracketed, plain, port] = /^([\w.-]+):\/\/(?:\[([0-9a-fA-F:.%]*)\]|([^\s:/[\]]*)):([0-9]+)$/.exec(entry) ?? [];

@@ -73,17 +73,17 @@ export function readBrokerFlags(
   environment: EnvironmentSettings = emptyEnvironment,
   machine: HostEnvironment = isolatedHost,
 ): BrokerSettings {
-  const { settings, sources } = readSettings(disk, { file: flags.properties, flags: flags.config ?? [], environment });
-  if (flags.supervised) for (const name of settingsChosenByUp) settings.delete(name);
-  normalizeListenerNames(settings);
-  replaceOldAuthorizer(settings);
-  const id = readNodeId(flags, settings);
-  const listeners = readListeners(flags, settings, machine.hostName);
+  const { properties, sources } = readSettings(disk, { file: flags.properties, flags: flags.config ?? [], environment });
+  if (flags.supervised) for (const name of settingsChosenByUp) properties.delete(name);
+  normalizeListenerNames(properties);
+  replaceOldAuthorizer(properties);
+  const id = readNodeId(flags, properties);
+  const listeners = readListeners(flags, properties, machine.hostName);
   const { name: listenerName, port, hosts } = listeners;
-  const { isBroker, isController } = rolesOf(settings);
+  const { isBroker, isController } = rolesOf(properties);
   // Brokers know a node that is only a controller by its address in the quorum settings.
-  const advertised = listeners.advertised ?? (isBroker ? undefined : ownVoterAddress(settings, id));
-  const { peers, notes } = readPeers(flags, settings, id, listeners, machine);
+  const advertised = listeners.advertised ?? (isBroker ? undefined : ownVoterAddress(properties, id));
+  const { peers, notes } = readPeers(flags, properties, id, listeners, machine);
   if (!isController && peers.length === 0 && flags.join === undefined)
     throw new UsageError(
       'process.roles',
@@ -94,14 +94,14 @@ export function readBrokerFlags(
   if (flags.memory && flags.data !== undefined) {
     throw new UsageError('--data', flags.data, 'cannot be combined with --memory', 'Remove one of the two');
   }
-  const directory = flags.memory ? undefined : (flags.data ?? readDataDirectory(settings, disk) ?? defaultBrokerDirectory(disk, id));
+  const directory = flags.memory ? undefined : (flags.data ?? readDataDirectory(properties, disk) ?? defaultBrokerDirectory(disk, id));
   if (directory !== undefined) checkBrokerDirectory(disk, directory, id);
-  const expectsBrokers = flags.admitsBrokers || readConfig('broker', settings, 'controller.quorum.auto.join.enable') || !isBroker;
+  const expectsBrokers = flags.admitsBrokers || readConfig('broker', properties, 'controller.quorum.auto.join.enable') || !isBroker;
   const defaultHost = advertised === undefined ? defaultAdvertisedHost(hosts, peers, machine, expectsBrokers) : undefined;
   if (defaultHost?.note !== undefined) notes.push(defaultHost.note);
   if (!flags.supervised) notes.push(...environment.notes);
   // The brokers of `up` do not print this warning, because `up` prints it once for all of them.
-  if (acknowledgesBeforeSync(settings) && !flags.memory && !flags.supervised)
+  if (acknowledgesBeforeSync(properties) && !flags.memory && !flags.supervised)
     notes.push('log.flush.mode=os: a power failure may lose acknowledged records, as with Apache Kafka.');
   return {
     id,
@@ -114,7 +114,7 @@ export function readBrokerFlags(
     advertisedPort: advertised?.port,
     advertisesLocalAddress: advertised === undefined,
     moreListeners: listeners.more,
-    properties: settings,
+    properties,
     sources,
     logLevel: parseLogLevel(flags.logLevel),
     isSupervised: flags.supervised === true,
@@ -140,27 +140,27 @@ export function estimateClusterSize(flags: BrokerFlags, disk: Disk, environment:
 }
 
 /** The authorizers of Kafka with ZooKeeper have the same ACLs and settings as the standard authorizer. */
-export function replaceOldAuthorizer(settings: Map<string, string>): void {
-  if (oldAuthorizers.includes(readConfig('broker', settings, 'authorizer.class.name')))
-    settings.set('authorizer.class.name', 'org.apache.kafka.metadata.authorizer.StandardAuthorizer');
+export function replaceOldAuthorizer(properties: Map<string, string>): void {
+  if (oldAuthorizers.includes(readConfig('broker', properties, 'authorizer.class.name')))
+    properties.set('authorizer.class.name', 'org.apache.kafka.metadata.authorizer.StandardAuthorizer');
 }
 
-function ownVoterAddress(settings: ConfigTexts, id: number): Address | undefined {
-  const entry = splitList(settings.get('controller.quorum.voters')).find((voter) => voter.startsWith(`${id}@`));
+function ownVoterAddress(properties: ConfigTexts, id: number): Address | undefined {
+  const entry = splitList(properties.get('controller.quorum.voters')).find((voter) => voter.startsWith(`${id}@`));
   return entry === undefined ? undefined : parseAddress('controller.quorum.voters', entry.slice(entry.indexOf('@') + 1));
 }
 
-function readNodeId(flags: BrokerFlags, settings: ConfigTexts): number {
+function readNodeId(flags: BrokerFlags, properties: ConfigTexts): number {
   if (flags.id !== undefined) return parseNodeId('--id', flags.id);
-  const name = settings.has('node.id') ? 'node.id' : 'broker.id';
-  const value = settings.get(name);
+  const name = properties.has('node.id') ? 'node.id' : 'broker.id';
+  const value = properties.get(name);
   return parseNodeId(name, requireFlag('--id', value).trim());
 }
 
 /** Reads the addresses of the other brokers from --peers, or from Kafka's quorum settings. */
 function readPeers(
   flags: BrokerFlags,
-  settings: ConfigTexts,
+  properties: ConfigTexts,
   id: number,
   { hosts, port, more, advertised }: Listeners,
   machine: HostEnvironment,
@@ -176,11 +176,11 @@ function readPeers(
     ports: [port, ...(advertised?.port === undefined ? [] : [advertised.port]), ...more.map((listener) => listener.port)],
   };
   if (flags.peers !== undefined) return parsePeers(flags.peers, own);
-  const voters = settings.get('controller.quorum.voters');
+  const voters = properties.get('controller.quorum.voters');
   // Kafka's quorum settings always contain this broker too, so ignore its address without a warning.
   const [name, text] =
     voters === undefined
-      ? ['controller.quorum.bootstrap.servers', settings.get('controller.quorum.bootstrap.servers') ?? '']
+      ? ['controller.quorum.bootstrap.servers', properties.get('controller.quorum.bootstrap.servers') ?? '']
       : ['controller.quorum.voters', otherVoterAddresses(voters, id)];
   return { peers: parsePeers(text, own, name).peers, notes: [] };
 }
@@ -222,8 +222,8 @@ function formatHost(host: string): string {
 }
 
 /** Reads the first directory in log.dirs or log.dir. @throws UsageError if another one contains data, which the broker would not serve */
-function readDataDirectory(settings: ConfigTexts, disk: Disk): string | undefined {
-  const text = settings.get('log.dirs') ?? settings.get('log.dir');
+function readDataDirectory(properties: ConfigTexts, disk: Disk): string | undefined {
+  const text = properties.get('log.dirs') ?? properties.get('log.dir');
   const [first, ...others] = splitList(text);
   const used = others.find((directory) => directory !== first && hasBrokerData(disk, directory));
   if (used !== undefined)

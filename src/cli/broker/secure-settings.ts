@@ -119,16 +119,16 @@ function readSecureFlags(
 /** Returns the data directory of the broker; undefined if it is not known before the broker joins a cluster and gets an id. */
 function findDataDirectory(flags: BrokerFlags, platform: Platform, environment: EnvironmentSettings): string | undefined {
   if (flags.memory) return undefined;
-  const { settings } = readSettings(platform.disk, { file: flags.properties, flags: flags.config ?? [], environment });
-  const configured = flags.data ?? splitList(settings.get('log.dirs') ?? settings.get('log.dir'))[0];
+  const { properties } = readSettings(platform.disk, { file: flags.properties, flags: flags.config ?? [], environment });
+  const configured = flags.data ?? splitList(properties.get('log.dirs') ?? properties.get('log.dir'))[0];
   if (configured !== undefined) return configured.trim();
   const id = readId(flags, platform, environment);
   return id === undefined ? findStoppedBroker(platform) : defaultBrokerDirectory(platform.disk, id);
 }
 
 function readId(flags: BrokerFlags, { disk }: Platform, environment: EnvironmentSettings): string | undefined {
-  const { settings } = readSettings(disk, { file: flags.properties, flags: flags.config ?? [], environment });
-  return flags.id ?? settings.get('node.id') ?? settings.get('broker.id');
+  const { properties } = readSettings(disk, { file: flags.properties, flags: flags.config ?? [], environment });
+  return flags.id ?? properties.get('node.id') ?? properties.get('broker.id');
 }
 
 /** Finds the broker that has joined a cluster without `--id`, so that the same command starts it again. */

@@ -29,7 +29,7 @@ test('a properties file is parsed as by Properties.load in Java', () => {
 });
 
 test('--config overrides the properties file, which overrides the environment', () => {
-  const { settings } = readSettings(diskWithPropertiesFile('log.retention.ms=1\nnum.partitions=3'), {
+  const { properties } = readSettings(diskWithPropertiesFile('log.retention.ms=1\nnum.partitions=3'), {
     file: '/server.properties',
     flags: ['log.retention.ms=2'],
     environment: {
@@ -42,7 +42,7 @@ test('--config overrides the properties file, which overrides the environment', 
     },
   });
 
-  expect(Object.fromEntries(settings)).toEqual({ 'log.retention.ms': '2', 'num.partitions': '3', 'broker.rack': 'a' });
+  expect(Object.fromEntries(properties)).toEqual({ 'log.retention.ms': '2', 'num.partitions': '3', 'broker.rack': 'a' });
 });
 
 test.each(['log.retention.ms', '=1', ''])('--config=%s is rejected, because it is not name=value', (flag) => {
@@ -64,7 +64,7 @@ test('units are converted in flags and in the environment, and other text is lef
     environment: { settings, variables: new Map(), notes: [] },
   });
 
-  expect(Object.fromEntries(merged.settings)).toEqual({
+  expect(Object.fromEntries(merged.properties)).toEqual({
     'log.segment.bytes': '1073741824',
     'plugin.timeout.ms': 'never',
     'log.retention.hours': '168',

@@ -33,28 +33,28 @@ export function readSettings(
   options: { file?: string | undefined; flags: readonly string[]; environment?: EnvironmentSettings },
 ): MergedSettings {
   const { file, flags, environment = emptyEnvironment } = options;
-  const settings = new Map(environment.settings);
+  const properties = new Map(environment.settings);
   const sources = new Map(environment.variables);
   const set = (name: string, value: string, source: string) => {
-    settings.set(name, value);
+    properties.set(name, value);
     sources.set(name, source);
   };
   if (file !== undefined)
     for (const [name, value] of parseProperties(readPropertiesFile(disk, file))) set(name, value, `--properties=${file}`);
   for (const flag of flags) set(...parseSettingArgument(flag, 'log.retention.ms=1h', '--config'), '--config');
-  for (const [name, text] of settings) {
+  for (const [name, text] of properties) {
     const { value, problem } = parseSetting(name, text);
     // Other text than an amount may be the setting of a plugin. The broker checks the settings that it knows.
     if (problem !== undefined && /^\d/.test(text))
       throw new CliError(`${name}=${text} in ${sources.get(name) ?? 'the environment'}: ${problem}.`, exitCodes.usage);
-    settings.set(name, value);
+    properties.set(name, value);
   }
-  return { settings, sources };
+  return { properties, sources };
 }
 
 /** True if the broker acknowledges records before they are flushed to disk, as Apache Kafka does. */
-export function acknowledgesBeforeSync(settings: ConfigTexts): boolean {
-  return settings.get('log.flush.mode')?.trim() === 'os';
+export function acknowledgesBeforeSync(properties: ConfigTexts): boolean {
+  return properties.get('log.flush.mode')?.trim() === 'os';
 }
 
 function readPropertiesFile(disk: Disk, path: string): string {

@@ -76,20 +76,20 @@ function requireLoginOrLoopback(hosts: readonly string[], { usesSasl, sasl }: Ga
 /** Reads the settings of the HTTP server from --config flags, and all except `ssl.*` also from the environment. @throws UsageError */
 async function readServerSettings(flags: readonly string[], host: HostEnvironment, disk: Disk): Promise<ReadonlyMap<string, string>> {
   const environment = await loadEnvironment(host.environment, flags);
-  const { settings, sources } = readSettings(disk, { flags, environment });
+  const { properties, sources } = readSettings(disk, { flags, environment });
   const isServerSetting = (name: string) =>
     name === 'cluster.name' ||
     name.startsWith('http.') ||
     name.startsWith('schema.registry.') ||
     (name.startsWith('ssl.') && sources.get(name) === '--config');
-  const other = [...settings.keys()].find((name) => !isServerSetting(name) && sources.get(name) === '--config');
+  const other = [...properties.keys()].find((name) => !isServerSetting(name) && sources.get(name) === '--config');
   if (other !== undefined)
     throw new UsageError(
       '--config',
-      `${other}=${settings.get(other)}`,
+      `${other}=${properties.get(other)}`,
       'a gateway supports only the settings cluster.name, http.*, schema.registry.* and ssl.*',
     );
-  const own = new Map([...settings].filter(([name]) => isServerSetting(name)));
+  const own = new Map([...properties].filter(([name]) => isServerSetting(name)));
   if (readConfig('broker', own, 'ssl.client.auth') === 'required')
     throw new UsageError(
       '--config',

@@ -61,9 +61,9 @@ export function planCluster(flags: UpFlags, disk: Disk, environment: Environment
   parseLogLevel(flags.logLevel);
   if (flags.properties !== undefined && namesPipe(flags.properties))
     throw new UsageError('--properties', flags.properties, 'cannot be a pipe, because each broker reads it again', 'Save it in a file');
-  const { settings } = readSettings(disk, { file: flags.properties, flags: flags.config ?? [], environment });
+  const { properties } = readSettings(disk, { file: flags.properties, flags: flags.config ?? [], environment });
 
-  if (flags.isForTests && !settings.has('test.timing.enable'))
+  if (flags.isForTests && !properties.has('test.timing.enable'))
     flags = { ...flags, config: [...(flags.config ?? []), 'test.timing.enable=true'] };
   const dataDirectory = flags.memory ? undefined : (flags.data ?? defaultDataDirectory(disk));
   if (dataDirectory !== undefined) checkClusterDirectory(disk, dataDirectory);
@@ -72,7 +72,7 @@ export function planCluster(flags: UpFlags, disk: Disk, environment: Environment
   const ids = Array.from({ length: count }, (_, index) => index + 1);
   const portOf = (id: number) => firstPort + id - 1;
   const containerBytes = containerMemoryPerBroker(count);
-  const environmentOfBrokers = heapLimitEnvironment(settings, containerBytes);
+  const environmentOfBrokers = heapLimitEnvironment(properties, containerBytes);
   const brokers = ids.map((id) => {
     const directory = dataDirectory === undefined ? undefined : `${dataDirectory}/${id}`;
     const peers = ids.filter((other) => other !== id).map((other) => `localhost:${portOf(other)}`);
@@ -88,13 +88,13 @@ export function planCluster(flags: UpFlags, disk: Disk, environment: Environment
   return {
     brokers,
     dataDirectory,
-    isDurable: dataDirectory !== undefined && !acknowledgesBeforeSync(settings),
+    isDurable: dataDirectory !== undefined && !acknowledgesBeforeSync(properties),
     hosts: listen.length === 0 ? loopbackHosts : listen,
     advertisedHost,
-    properties: settings,
+    properties,
     notes: [
       ...environment.notes,
-      ...containerMemoryNotes(settings, containerBytes),
+      ...containerMemoryNotes(properties, containerBytes),
       ...(advertisedHost !== undefined && listen.length === 0 ? [loopbackOnlyNote(advertisedHost)] : []),
       ...(dataDirectory === undefined ? [] : unusedDataNotes(dataDirectory, count, disk)),
     ],
