@@ -124,8 +124,8 @@ function whileStopped(scheduler: FaultScheduler, { brokers, how, downMs }: Downt
 }
 
 /**
- * Whether a broker can start from a stale data directory without a loss; see docs/operating/lost-disks.md. It must have registered since the copy.
- * Each of its partitions needs another eligible replica. All other voters must have flushed the metadata that it is about to forget.
+ * Whether a broker can start from a stale data directory without a loss; see docs/operating/lost-disks.md. It must have registered since the
+ * copy. Each of its partitions needs another eligible replica. All other voters must have flushed the metadata that it is about to forget.
  */
 function canRestore(cluster: SimulatedCluster, name: string): boolean {
   const restored = cluster.broker(name);

@@ -235,7 +235,7 @@ export class SimulatedCluster implements SimulatedEnvironment {
 
   /** Sends requests of a hostile non-voter to all nodes from now on, and checks that the epochs grow only slowly (R15). */
   attack(): void {
-    // Each start allows one jump by an unknown voter and one skip. After that, each node allows 10 epochs per second. Elections add a few more.
+    // Each start allows one jump by an unknown voter and one skip. Then each node allows 10 epochs per second. Elections add a few more.
     const maxEpoch = this.#starts * 11_000 + (this.now / 1000) * 20 * this.nodes.length;
     // A node cannot tell the attacker from a voter that it does not know. An election that needs such a node completes without the attack.
     const voterSets = new Set(this.runningNodes.map(({ core }) => core.voters.map(({ id }) => id).join()));

@@ -2,8 +2,8 @@
  * Answers "can this log be trusted?" for one replica, without I/O. A disk that was restored from a snapshot lacks records without a trace, and
  * only a comparison with another replica shows that.
  *
- * Invariant: a leader's state is `verified` or `unverified leader`, and no follower's is `unverified leader`. So no log overrules a follower
- * unchecked (C1).
+ * Invariant: a leader's state is `verified` or `unverified leader`, and no follower's is `unverified leader`. So no log overrules a
+ * follower unchecked (C1).
  */
 import assert from 'node:assert/strict';
 import type { LogPosition } from '#metadata';

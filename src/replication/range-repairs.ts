@@ -125,7 +125,7 @@ export class RangeRepairs {
     }
   }
 
-  /** ReadIntactBatches. A corrupt log is searched too, even after it was quarantined, because it may have the only copy. @throws KafkaError */
+  /** ReadIntactBatches. A corrupt log is searched too, even in quarantine, because it may have the only copy. @throws KafkaError */
   async read(wanted: WantedRange): Promise<ReplicaCopy> {
     const { logDirectory, image } = this.#options;
     const topic = image()?.topics.byId(wanted.topicId);

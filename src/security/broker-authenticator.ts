@@ -59,8 +59,8 @@ export interface BrokerAuthenticatorOptions extends IdentityQuestionsOptions {
    */
   readonly requiresKnownAddress?: boolean;
   /**
-   * Whether to accept an asserted identity on a listener without logins as it is. A node that is only a controller may be unable to call a broker back,
-   * because it has neither the certificates nor the settings of the brokers' listeners. Default: false.
+   * Whether to accept an asserted identity on a listener without logins as it is. A node that is only a controller may be unable to
+   * call a broker back, because it has neither the certificates nor the settings of the brokers' listeners. Default: false.
    */
   needsNoCallBack?(brokerId: number, connection: ClientConnection): boolean;
   /** The addresses of a broker in the metadata and in the voter set. */
@@ -87,8 +87,8 @@ export interface RequiredLogin {
    */
   accept(user: Principal): Principal;
   /**
-   * Finds a known address of brokers that confirms the identity. That proves nothing, but it tells the login of a broker from the guesses of
-   * an unauthenticated client on the same machine.
+   * Finds a known address of brokers that confirms the identity. That proves nothing, but it tells the login of a broker from the guesses
+   * of an unauthenticated client on the same machine.
    */
   findSender(): Promise<Address | undefined>;
 }

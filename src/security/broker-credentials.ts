@@ -16,8 +16,8 @@ export interface BrokerCredentialsOptions {
 }
 
 /**
- * Authenticates the connections of this broker to other brokers. It asserts a broker id, and logs in if the other broker asks for that. Each
- * address gets its own random secret. Secrets exist only in memory, and a restarted broker creates new ones.
+ * Authenticates the connections of this broker to other brokers. It asserts a broker id, and logs in if the other broker asks for that.
+ * Each address gets its own random secret. Secrets exist only in memory, and a restarted broker creates new ones.
  */
 export class BrokerCredentials implements SaslClient {
   readonly mechanism = brokerMechanism;

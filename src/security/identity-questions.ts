@@ -51,7 +51,8 @@ export class IdentityQuestions {
   }
 
   /**
-   * @param peer needs an id only if the address is known to belong to that broker. Each id has its own queue, and clients can assert any id.
+   * @param peer needs an id only if the address is known to belong to that broker. Each id has its own queue, and clients can
+   * assert any id.
    * @param secretHash omit it to ask only for the id of the broker
    * @param via an IP address to connect to instead of the address of `peer`. A certificate must still have the name of `peer`.
    */

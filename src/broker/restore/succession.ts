@@ -47,8 +47,8 @@ export interface SuccessionOptions {
 class TryAgainError extends Error {}
 
 /**
- * Announces a successor, and waits until the owner of the prefix has released it, or has fallen silent. Then leases the prefix, and restores
- * its newest records. The brokers that start in the targets continue the backup at once.
+ * Announces a successor, and waits until the owner of the prefix has released it, or has fallen silent. Then leases the prefix, and
+ * restores its newest records. The brokers that start in the targets continue the backup at once.
  * @returns false if there was no backup to restore
  * @throws RestoreError, BucketError, ObjectStoreError, the errors of `restore`, the reason of the signal
  */

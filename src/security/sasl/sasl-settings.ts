@@ -151,7 +151,7 @@ const expectedClaims = [
 
 /**
  * Requires an expected issuer and audience, as Apache Kafka 4.4 does. An identity provider signs the tokens of all tenants and services with
- * the same keys, so a signature alone lets their users in (CVE-2026-110952).
+ * the same keys, so a signature alone admits all their users (CVE-2026-110952).
  */
 function checkExpectedClaims(listener: string, settings: TokenSettings, configs: ListenerConfigs, warn: Warn): void {
   const missing = expectedClaims.filter(({ isSet }) => !isSet(settings));

@@ -7,8 +7,8 @@ import { readProviderTls } from '../tls/key-stores.ts';
 
 const fetchTimeoutMs = 5_000;
 /**
- * Time between two requests. It is short only while the broker has no keys, and all logins fail. Any unauthenticated client can cause a request, with a
- * token that has an unknown key.
+ * Time between two requests. It is short only while the broker has no keys, and all logins fail. Any unauthenticated client can cause a
+ * request, with a token that has an unknown key.
  */
 const retryDelays = backoffs.external;
 /** How long logins wait for a scheduled refresh before they use the keys that the broker has. */

@@ -32,7 +32,7 @@ const pieces = 200;
 const seriesLength = 300;
 const maxSeriesBytes = 10_000_000;
 const silentConnections = 250;
-/** A crowd has this many connections, and fewer if its request is large. Unauthenticated clients have more, because only their number is limited. */
+/** A crowd has this many connections, and fewer if its request is large. Without a login it has more: only their number is limited. */
 const crowd = { unauthenticated: 400, users: 60, maxBytes: 100_000_000, bytesOfConnection: 200_000, durationMs: 2_000 };
 /** Loading the trusted certificates for each connection would take milliseconds. */
 const secureContext = createSecureContext({ ca: [] });

@@ -6,7 +6,7 @@ import { checkCommands, checkEmbeddedClusters, describeOptimizations, type SetUp
 
 const project = useProject();
 
-/** Prepares Node to load log-optimizations.cjs and other files of programs/ in each process. `usedOptimizations` returns the lines of that log. */
+/** Prepares Node to load log-optimizations.cjs and other files of programs/ in each process. `usedOptimizations` returns its log. */
 function setUpNode(preloads: readonly string[], variables: NodeJS.ProcessEnv = {}): SetUp & { usedOptimizations(): string[] } {
   // An empty temporary directory has no compiled code yet.
   const temporary = mkdtempSync(join(project, 'temporary-'));

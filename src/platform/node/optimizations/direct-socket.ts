@@ -61,7 +61,7 @@ export function plainDescriptorOf(socket: Socket): number | undefined {
   return socket.connecting || 'encrypted' in socket ? undefined : descriptorOf(socket);
 }
 
-/** Returns the file descriptor of a socket, from a private field of Node. Undefined without the optimization, and after the socket was closed. */
+/** Returns the file descriptor of a socket, from a private field of Node. Undefined if the optimization is off, or the socket closed. */
 export function descriptorOf(socket: (Socket | Server) & { readonly _handle?: { readonly fd?: number } | null }): number | undefined {
   const descriptor = directSockets.isActive ? (socket._handle?.fd ?? -1) : -1;
   return descriptor < 0 ? undefined : descriptor;

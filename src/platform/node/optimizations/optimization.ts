@@ -16,7 +16,7 @@ export type Obstacle =
 /** Bun and Deno report a version of V8, and imitate some private fields of Node, but not their meaning. */
 export const isNode = process.versions['bun'] === undefined && process.versions['deno'] === undefined;
 
-/** An optimization with a public fallback. It is probed once, on first use. Add each one to the table in cli/doctor/optimizations-finding.ts. */
+/** An optimization with a public fallback. It is probed once, on first use. List each one in cli/doctor/optimizations-finding.ts. */
 export class Optimization {
   readonly #probe: () => Obstacle | undefined;
   #result: { readonly obstacle: Obstacle | undefined } | undefined;
