@@ -1,6 +1,6 @@
 /**
  * Makes the documentation, the examples and the chart name the published packages and image, in the version of package.json.
- * Run `npx node packaging/announce-release.ts` for each release: see CONTRIBUTING.md.
+ * Run `npx node packaging/announce-release.ts` for each release: see docs/internals/releasing.md.
  */
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,7 +19,9 @@ const pagesForNpx = ['README.md', 'docs/getting-started.md', 'docs/operating/dep
 /** Lists the files that tell users how to install or start the program, relative to the root of the repository. */
 export function listInstructions(): string[] {
   const patterns = ['README.md', 'CHANGELOG.md', 'docs/**/*.md', 'examples/README.md', 'examples/*/package.json', 'deploy/*/values.yaml'];
-  return globSync(patterns, { cwd: root }).map((path) => path.replaceAll('\\', '/'));
+  const paths = globSync(patterns, { cwd: root }).map((path) => path.replaceAll('\\', '/'));
+  // This page is for maintainers, who publish the tarball itself.
+  return paths.filter((path) => path !== 'docs/internals/releasing.md');
 }
 
 /** Rewrites one file of {@link listInstructions} for a release. The file may be from before the first release, or name an earlier one. */

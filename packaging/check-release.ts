@@ -56,7 +56,8 @@ if (process.argv[1] === import.meta.filename) {
     const notes = releaseNotes(tag, { version, changelog: read('CHANGELOG.md'), chart: read('deploy/kubernetes/Chart.yaml') });
     if (tag !== undefined) checkAnnounced(version);
     console.log(notes);
-    if (tag === undefined) console.error(`\nThe files agree on version ${version}. CONTRIBUTING.md lists the steps to release it.`);
+    if (tag === undefined)
+      console.error(`\nThe files agree on version ${version}. docs/internals/releasing.md lists the steps to release it.`);
     console.error(await describeRemovedNames(join(import.meta.dirname, '..')));
   } catch (error) {
     console.error((error as Error).message);

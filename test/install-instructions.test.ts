@@ -47,7 +47,7 @@ function findLines(pattern: RegExp, textOf: (path: string) => string = read): st
 }
 
 test('users are sent to npm only after the first release, and to their own build only before it', () => {
-  expect(findLines(isReleased ? fromClone : fromRegistry), 'see "Release a version" in CONTRIBUTING.md').toEqual([]);
+  expect(findLines(isReleased ? fromClone : fromRegistry), 'see "Release a version" in docs/internals/releasing.md').toEqual([]);
 });
 
 test('every tarball in the instructions has the name that npm pack gives it', () => {

@@ -1,6 +1,6 @@
 # Publishes a release from a tag such as v1.2.3. A run that is started by hand is a dry run, which publishes nothing.
 # Only the last two jobs publish, and they build nothing. After a failure, choose "Re-run failed jobs": they skip what is published.
-# CONTRIBUTING.md lists the settings that this workflow needs. npm and PyPI trust it by the name of this file.
+# docs/internals/releasing.md lists the settings that this workflow needs. npm and PyPI trust it by the name of this file.
 name: Release
 on:
   push:
@@ -156,6 +156,6 @@ jobs:
     steps:
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with: { name: packages, path: artifacts }
-      # Pin this action to the hash of its newest release: see "Before the first release" in CONTRIBUTING.md.
+      # Pin this action to the hash of its newest release: see "Before the first release" in docs/internals/releasing.md.
       - uses: pypa/gh-action-pypi-publish@release/v1
         with: { packages-dir: artifacts/wheel, skip-existing: true }
