@@ -99,7 +99,7 @@ test.each([
       KAFKA_BROKER_ID: `${id}`,
       KAFKA_DEFAULT_REPLICATION_FACTOR: '3',
     };
-    const merge: BrokerStart['merge'] = ({ settings, variables }) => ({ settings: new Map(settings), sources: variables });
+    const merge: BrokerStart['merge'] = ({ settings, variables }) => ({ properties: new Map(settings), sources: variables });
     const start: Partial<BrokerStart> = { environment, hostName: `kafka-${id}`, merge };
     const { variables } = await loadContainerSettings(start as BrokerStart, platform);
     return variables.settings.get('controller.quorum.bootstrap.servers')!.split(',').sort().join();
