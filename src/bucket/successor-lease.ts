@@ -27,14 +27,10 @@ export function writeSuccessorLease(bucket: Bucket, previous: LeaseBase, writerT
 
 /**
  * Renews or releases a successor lease.
- * @param options.releaseTo the owner before the lease. No successor has served, so it may continue
+ * @param releaseTo the owner before the lease. No successor has served, so it may continue
  * @returns false if the lease is lost
  */
-export async function renewSuccessorLease(
-  bucket: Bucket,
-  writerToken: string,
-  { releaseTo }: { releaseTo?: Owner } = {},
-): Promise<boolean> {
+export async function renewSuccessorLease(bucket: Bucket, writerToken: string, releaseTo?: Owner): Promise<boolean> {
   for (;;) {
     const head = await bucket.readHead();
     if (head?.writerToken !== writerToken) return false;

@@ -244,8 +244,7 @@ export class BrokerAuthenticator {
     const secretHash = hashSecret(secret);
     const answers = [...this.#options.addressesOf(brokerId), ...this.#options.peers].map(async (address) => {
       const { answer } = await this.#questions.ask(this.#peerAt(address, brokerId), secretHash);
-      if (answer?.brokerId !== brokerId || !answer.confirmed.includes(secretHash))
-        throw refusal('this address has not asserted the identity');
+      if (answer?.brokerId !== brokerId || !answer.confirmed.includes(secretHash)) throw refusal('this address denies the identity');
       return address;
     });
     return Promise.any(answers).catch(ignoreError);

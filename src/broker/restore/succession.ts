@@ -138,8 +138,7 @@ async function leaseAndRestore(source: RestoreSource, token: string, options: Su
   } catch (error) {
     // The next successor need not wait. A complete restore keeps the prefix, because its broker may still start.
     const isUnfinished = targets.some((target) => readMarker(target) || !readMetaProperties(target.disk, target.path));
-    if (isUnfinished && !(error instanceof ObjectStoreError))
-      await renewSuccessorLease(bucket, token, { releaseTo: head! }).catch(ignoreError);
+    if (isUnfinished && !(error instanceof ObjectStoreError)) await renewSuccessorLease(bucket, token, head).catch(ignoreError);
     throw error;
   } finally {
     timer.cancel();

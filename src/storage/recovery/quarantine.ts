@@ -175,24 +175,18 @@ function readItem(disk: Disk, path: string): QuarantineItem | undefined {
   const stat = name && disk.stat(path);
   if (!name || stat?.kind !== 'directory') return undefined;
   const timeMs = name.uniqueId.length > timeDigits ? Number.parseInt(name.uniqueId.slice(0, timeDigits), 16) : Math.trunc(stat.modifiedMs);
-  const item: { -readonly [K in keyof QuarantineItem]: QuarantineItem[K] } = {
-    path,
-    partition: name.partition,
-    timeMs,
-    bytes: 0,
-    reason: '',
-  };
+  const content: { bytes: number; reason: string; keptFor?: string } = { bytes: 0, reason: '' };
   try {
     for (const file of disk.list(path)) {
-      if (file === ownFiles.quarantineReason) item.reason = disk.readFile(`${path}/${file}`).toString('utf8').trim();
-      else if (file === ownFiles.quarantineKeep) item.keptFor = disk.readFile(`${path}/${file}`).toString('utf8').trim();
-      else item.bytes += disk.stat(`${path}/${file}`)?.size ?? 0;
+      if (file === ownFiles.quarantineReason) content.reason = disk.readFile(`${path}/${file}`).toString('utf8').trim();
+      else if (file === ownFiles.quarantineKeep) content.keptFor = disk.readFile(`${path}/${file}`).toString('utf8').trim();
+      else content.bytes += disk.stat(`${path}/${file}`)?.size ?? 0;
     }
   } catch (error) {
     // A partition may have been quarantined because its directory cannot be read.
     if (!(error instanceof DiskError)) throw error;
   }
-  return item;
+  return { path, partition: name.partition, timeMs, ...content };
 }
 
 /** Ignores errors, because the log of the broker has the reason too. */
