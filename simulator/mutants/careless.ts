@@ -1,6 +1,6 @@
 import { VoterKeeper } from '#broker/goals/voter-keeper.ts';
 import { BrokerStatus } from '#broker/membership/broker-status.ts';
-import { IdentityCheck } from '#broker/membership/identity-check.ts';
+import { IdentityCheck } from '#broker/membership/startup/startup.ts';
 import { Raft } from '#raft';
 import { defaultRaftConfig } from '#raft/types.ts';
 import { Partition, ReplicaManager } from '#replication';

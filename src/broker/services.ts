@@ -23,7 +23,7 @@ import type { GroupService, GroupServiceOptions } from './groups/group-service.t
 import type { HealthSource } from './health/health-source.ts';
 import type { AdvertisedCluster } from './membership/advertised-controller.ts';
 import type { DeadBrokerDetector } from './membership/dead-broker-detector.ts';
-import type { IdentityCheck } from './membership/identity-check.ts';
+import type { IdentityCheck } from './membership/startup/startup.ts';
 import type { ClientQuotas } from './quotas/client-quotas.ts';
 import type { Dispatcher } from './requests/dispatcher.ts';
 import type { AdvertisedBrokers } from './requests/leader-hints.ts';

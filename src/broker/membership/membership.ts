@@ -10,10 +10,10 @@ import { BrokerStatus } from './broker-status.ts';
 import { CatchUp } from './catch-up.ts';
 import { DeadBrokerDetector } from './dead-broker-detector.ts';
 import { DiskReport } from './disk-report.ts';
-import { IdentityCheck } from './identity-check.ts';
 import { BrokerLifecycle } from './lifecycle.ts';
 import { ReadinessLogger } from './readiness-logger.ts';
 import { StallDetector } from './stall-detector.ts';
+import { IdentityCheck } from './startup/startup.ts';
 
 const shutdownTimeoutMs = 3000;
 /** With the controlled shutdown, this stays below the 10 s after which Docker kills a container. */

@@ -1,14 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Standing } from '#protocol/extensions/compare-clusters.ts';
-import {
-  decideStart,
-  explainConflict,
-  extendsWait,
-  type Peer,
-  type StartFacts,
-  yieldsToClaim,
-  yieldsToLateBroker,
-} from './identity-rules.ts';
+import { decideStart, explainConflict, extendsWait, type Peer, type StartFacts, yieldsToClaim, yieldsToLateBroker } from './rules.ts';
 
 const member = (id: number) => ({ id, host: `broker-${id}`, port: 9092 });
 const standing = (id: number, changes: Partial<Standing>) =>

@@ -3,7 +3,7 @@
 import { compareLogPositions, type LogPosition } from '#metadata';
 import { type Address, formatAddress, isDnsName, isSameAddress } from '#platform';
 import type { Standing } from '#protocol/extensions/compare-clusters.ts';
-import type { Claim } from './claim.ts';
+import type { Claim } from './rejoin-request.ts';
 
 /** How long a voter waits for silent peers, like the founders of a cluster. */
 const silentPeersGraceMs = 10_000;

@@ -15,9 +15,9 @@ import { KafkaError, type RequestOf, type ResponseInput } from '#protocol';
 import { compareClusters, type Standing } from '#protocol/extensions/compare-clusters.ts';
 import { ClusterMismatchError, readJsonWithChecksum, writeJsonWithChecksum } from '#raft';
 import { ownFiles } from '#storage/format/own-files.ts';
-import type { BrokerParts } from '../broker-parts.ts';
-import { interBrokerAddress } from '../replicas/replication-peers.ts';
-import { claimError, hasOwnData, hasRecords, removeClaim, saveClaim } from './claim.ts';
+import type { BrokerParts } from '../../broker-parts.ts';
+import { interBrokerAddress } from '../../replicas/replication-peers.ts';
+import { claimError, hasOwnData, hasRecords, removeClaim, saveClaim } from './rejoin-request.ts';
 import {
   decideStart,
   explainConflict,
@@ -28,7 +28,7 @@ import {
   type StartFacts,
   yieldsToClaim,
   yieldsToLateBroker,
-} from './identity-rules.ts';
+} from './rules.ts';
 
 const intervalMs = 1000;
 /** The interval while this broker is a held voter. */
