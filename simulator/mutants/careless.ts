@@ -34,7 +34,7 @@ export const carelessMutants: Readonly<Record<string, Mutant>> = {
         'open',
         (open) =>
           function (this: unknown, options: Parameters<typeof Raft.open>[0]) {
-            return open.call(this, { ...options, config: { ...options.config, holdsOnlyVoter: false } });
+            return open.call(this, { ...options, config: { ...options.config, defersAsOnlyVoter: false } });
           },
       );
     },
@@ -46,7 +46,7 @@ export const carelessMutants: Readonly<Record<string, Mutant>> = {
         Raft,
         'open',
         (open) => (options: Parameters<typeof Raft.open>[0]) =>
-          open.call(Raft, { ...options, config: { ...options.config, holdsOtherVoters: false } }),
+          open.call(Raft, { ...options, config: { ...options.config, defersAmongVoters: false } }),
       );
     },
   },
@@ -66,7 +66,7 @@ export const carelessMutants: Readonly<Record<string, Mutant>> = {
         'respond',
         (respond) =>
           function (this: IdentityCheck, request: Parameters<IdentityCheck['respond']>[0]) {
-            return respond.call(this, { ...request, claimed: { ...request.claimed, id: -1 } });
+            return respond.call(this, { ...request, expected: { ...request.expected, id: -1 } });
           },
       );
     },

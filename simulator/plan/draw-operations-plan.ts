@@ -46,15 +46,15 @@ export function drawOperationsPlan(seed: number): Plan {
   const brokers = drawBrokers(randomFor('topology'));
   const names = brokerNames({ topology: { brokers } });
   const generatorFor = (name: string) => new FaultGenerator(randomFor(name), names);
-  const founders = brokers.filter(({ startMs }) => startMs !== null).length;
-  const operations = drawOperations(generatorFor('operations'), founders);
+  const initialBrokers = brokers.filter(({ startMs }) => startMs !== null).length;
+  const operations = drawOperations(generatorFor('operations'), initialBrokers);
   const faultMs = operations.at(-1)!.atMs + 2500;
   const faults = [...drawBackgroundFaults(randomFor('faults'), names, faultMs), ...drawControllerFaults(generatorFor('aimed'), operations)];
   return {
     seed,
     topology: { brokers },
     configuration: drawConfiguration(generatorFor('configuration')),
-    workload: { ...drawWorkload(generatorFor('workload'), founders), operations },
+    workload: { ...drawWorkload(generatorFor('workload'), initialBrokers), operations },
     faultMs,
     faults: faults.sort((a, b) => a.atMs - b.atMs),
     mayLose: false,
@@ -62,19 +62,19 @@ export function drawOperationsPlan(seed: number): Plan {
 }
 
 function drawBrokers(random: SeededRandom): BrokerPlan[] {
-  const founders = [1, 2, 3, 3, 3, 4, 4, 5][random.below(8)]!;
+  const initialBrokers = [1, 2, 3, 3, 3, 4, 4, 5][random.below(8)]!;
   return [...rackLayouts[random.below(rackLayouts.length)]!].map((rack, index) => ({
     rack: rack === '-' ? null : rack,
-    startMs: index < founders ? random.below(200) : null,
+    startMs: index < initialBrokers ? random.below(200) : null,
   }));
 }
 
-function drawOperations(generator: FaultGenerator, founders: number): Operation[] {
+function drawOperations(generator: FaultGenerator, initialBrokers: number): Operation[] {
   const { random } = generator;
   const operations: Operation[] = [];
   let atMs = warmUpMs;
   // An estimate that keeps most steps possible.
-  let brokers = founders;
+  let brokers = initialBrokers;
   for (let left = generator.chooseNumber(5, 9); left > 0; left--) {
     const operation = drawOperation(generator, atMs, brokers);
     if ('throttledRate' in operation && random.chance(0.2)) {
@@ -159,7 +159,7 @@ function drawConfiguration(generator: FaultGenerator): Configuration {
   };
 }
 
-function drawWorkload(generator: FaultGenerator, founders: number): Workload {
+function drawWorkload(generator: FaultGenerator, initialBrokers: number): Workload {
   const { random } = generator;
   const others = ['acks-all', 'follower', 'looker', 'http-producer', 'embedded-producer', 'cli-producer'] as const;
   const kinds: ClientKind[] = ['idempotent', generator.chooseOne(others), 'acks-1'];
@@ -167,14 +167,14 @@ function drawWorkload(generator: FaultGenerator, founders: number): Workload {
   acts.push(...(['add-partitions', 'alter-min-isr', 'delete-records'] as const).filter(() => random.chance(0.2)));
   return {
     kind: 'operations',
-    topics: Array.from({ length: generator.chooseNumber(1, 3) }, (_, index) => drawTopic(generator, `topic-${index}`, founders)),
+    topics: Array.from({ length: generator.chooseNumber(1, 3) }, (_, index) => drawTopic(generator, `topic-${index}`, initialBrokers)),
     clients: kinds.map((kind, index) => ({ name: `${kind}-${index}`, kind })),
     acts,
   };
 }
 
-function drawTopic(generator: FaultGenerator, name: string, founders: number): TopicPlan {
-  const replicationFactor = Math.min(founders, generator.chooseOne([1, 2, 2, 3, 3, 3]));
+function drawTopic(generator: FaultGenerator, name: string, initialBrokers: number): TopicPlan {
+  const replicationFactor = Math.min(initialBrokers, generator.chooseOne([1, 2, 2, 3, 3, 3]));
   const configs: Record<string, string> = generator.random.chance(0.2)
     ? { 'min.insync.replicas': String(generator.chooseNumber(1, replicationFactor)) }
     : {};

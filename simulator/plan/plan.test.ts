@@ -62,10 +62,10 @@ test('the storage plans cover every operator fault, and a plan that restores dat
 
 test('the operations plans cover every operation, and every size of a new cluster up to five', () => {
   const drawn = Array.from({ length: 100 }, (_, seed) => drawPlan(seed, 'operations'));
-  const founders = drawn.map(({ topology }) => topology.brokers.filter(({ startMs }) => startMs !== null).length);
+  const initialBrokers = drawn.map(({ topology }) => topology.brokers.filter(({ startMs }) => startMs !== null).length);
 
   expect(new Set(drawn.flatMap(({ workload }) => workload.operations!.map(({ kind }) => kind))).size).toBe(9);
-  expect(new Set(founders)).toEqual(new Set([1, 2, 3, 4, 5]));
+  expect(new Set(initialBrokers)).toEqual(new Set([1, 2, 3, 4, 5]));
 });
 
 test.each([

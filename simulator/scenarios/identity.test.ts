@@ -16,16 +16,16 @@ const loneBroker = 'broker-5';
 const allHosts = [...members, 'broker-4', loneBroker];
 
 /** Starts a cluster of several brokers, and a cluster of one. */
-async function startTwoClusters(founders = members) {
+async function startTwoClusters(initialBrokers = members) {
   await preloadHttpServer();
   const world = new SimulatedWorld({ seed: 1 });
   const timeline = new Timeline(() => world.nowMs);
   const cluster = new SimulatedCluster({ world, timeline, brokers: allHosts.map(() => ({ rack: null, startMs: 0 })) });
   onTestFinished(() => cluster.closeHttpListeners());
   const hosts = new Hosts(cluster, timeline);
-  cluster.peers = founders;
+  cluster.peers = initialBrokers;
   cluster.setPeers(loneBroker, []);
-  const names = [...founders, loneBroker];
+  const names = [...initialBrokers, loneBroker];
   for (const name of names) cluster.start(name);
   await cluster.run({ forMs: 5000, until: () => names.every((name) => hosts.isReady(name)) });
   /** Returns the time until the condition holds. */
@@ -75,7 +75,7 @@ test('a broker keeps running if the stale names of the other voters lead to anot
   expect(hosts.refusals).toEqual(new Map());
 });
 
-test('two founders have one voter, which restarts without the other broker after 10 s (C7)', async () => {
+test('two initial brokers have one voter, which restarts without the other broker after 10 s (C7)', async () => {
   const { cluster, hosts, until } = await startTwoClusters(members.slice(0, 2));
   expect(await until(() => cluster.broker('broker-1')!.raft.committedVoters.length === 1)).toBeLessThan(3000);
   for (const name of ['broker-2', 'broker-1']) cluster.kill(name);

@@ -23,7 +23,7 @@ import { advertisedEndpoints, listenersOf, openListeners, usedListeners } from '
 import { createAuditLog } from './logins/create-authorizer.ts';
 import { createBrokerCredentials } from './membership/create-broker-credentials.ts';
 import { Identity } from './membership/identity.ts';
-import { type Claim, followClaim } from './membership/startup/rejoin-request.ts';
+import { followRejoinRequest, type RejoinRequest } from './membership/startup/rejoin-request.ts';
 import type { MemoryLimits } from './memory-limits.ts';
 import { ClientQuotas } from './quotas/client-quotas.ts';
 import { ClientProblems } from './requests/client-problems.ts';
@@ -41,7 +41,7 @@ export interface BrokerParts {
   readonly problems: ClientProblems;
   readonly identity: Identity;
   /** The claim that has stopped the last run, if it may have lapsed. */
-  readonly claim: Claim | undefined;
+  readonly rejoinRequest: RejoinRequest | undefined;
   /** Identifies this run of the broker. */
   readonly incarnationId: string;
   readonly logDirectory: LogDirectory;
@@ -89,7 +89,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
   const closing: Pick<BrokerParts, 'logDirectory'> & Partial<BrokerParts> = { logDirectory };
   try {
     const { clock, random, network } = platform;
-    const claim = await followClaim(platform.disk, logDirectory, random, log);
+    const rejoinRequest = await followRejoinRequest(platform.disk, logDirectory, random, log);
     const identity = await Identity.load(platform.disk, config.directory, config.nodeId, random);
     const credentials = createBrokerCredentials(platform, config, configs);
     const transport = { ...platform, log: log.child({ part: 'transport' }) };
@@ -146,7 +146,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
       config: {
         ...settings.raft,
         formsCluster: rolesOf(config.properties).isController,
-        holdsOnlyVoter: config.peers.length > 0 || claim !== undefined,
+        defersAsOnlyVoter: config.peers.length > 0 || rejoinRequest !== undefined,
       },
       onClusterId: async (id) => {
         await identity.joinCluster(id);
@@ -161,7 +161,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
       settings,
       memory,
       identity,
-      claim,
+      rejoinRequest,
       incarnationId,
       logDirectory,
       credentials,

@@ -43,7 +43,7 @@ export function readStartupSettings(configs: EffectiveConfigs, memoryBytes: numb
       electionBackoffMaxMs: read('controller.quorum.election.backoff.max.ms'),
       fetchTimeoutMs: read('controller.quorum.fetch.timeout.ms'),
       requestTimeoutMs: read('controller.quorum.request.timeout.ms'),
-      holdsOtherVoters: !read('test.timing.enable'),
+      defersAmongVoters: !read('test.timing.enable'),
       ...(read('controller.quorum.formation.require.all') && {
         formationGraceMs: Number.POSITIVE_INFINITY,
       }),

@@ -49,8 +49,8 @@ export class RaftContext {
   initialVotersCommitted: boolean;
   /** Epoch and end offset that a node with a corrupt log must reach before it is allowed to vote (R13). Undefined if the log is intact. */
   repairTarget: EpochEnd | undefined;
-  /** The voter set with which this node has started, until it may lead; see {@link RaftConfig.holdsOnlyVoter}. */
-  heldVoters: readonly Voter[] | undefined;
+  /** The voter set with which this node has started, until it may lead; see {@link RaftConfig.defersAsOnlyVoter}. */
+  deferringVoters: readonly Voter[] | undefined;
   transitionTo!: StateTransitions;
   current!: RaftState;
   formation!: ClusterFormation;
@@ -130,7 +130,7 @@ export class RaftContext {
    */
   nextEpoch(): number {
     const { skippedEpochs } = this.config;
-    const skips = this.#hasJustRestarted && skippedEpochs > 0 && (this.voters.latest.length > 1 || this.config.holdsOnlyVoter);
+    const skips = this.#hasJustRestarted && skippedEpochs > 0 && (this.voters.latest.length > 1 || this.config.defersAsOnlyVoter);
     this.#hasJustRestarted = false;
     return this.#election.epoch + 1 + (skips ? skippedEpochs + this.random.below(skippedEpochs) : 0);
   }
@@ -155,7 +155,7 @@ export class RaftContext {
    * 4.2.2).
    */
   get canStartElection(): boolean {
-    if (this.repairTarget !== undefined || this.isHeld) return false;
+    if (this.repairTarget !== undefined || this.isElectionDeferred) return false;
     const { latest, latestOffset, previous } = this.voters;
     if (latest.length > 0) {
       return (
@@ -166,8 +166,8 @@ export class RaftContext {
   }
 
   /** Whether this node is a voter, but must not start an election yet. It still votes. A leader's later voter set ends this too. */
-  get isHeld(): boolean {
-    return this.heldVoters === this.voters.latest;
+  get isElectionDeferred(): boolean {
+    return this.deferringVoters === this.voters.latest;
   }
 
   /** Whether `replica`, the receiver named in a request, is this node. Broker id -1 and the zero directory id match every node. */

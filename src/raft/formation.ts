@@ -256,16 +256,16 @@ export class ClusterFormation implements RequestSender {
   #handleInitialVotersCommitted(): void {
     const context = this.#context;
     context.initialVotersCommitted = true;
-    const { initial: founding } = context.voters;
+    const { initial } = context.voters;
     // Persist the cluster id first, so that a crash between the two writes cannot leave a formed cluster without a cluster id.
-    if (context.clusterId === undefined && founding !== undefined) {
-      context.clusterId = clusterIdOf(founding);
+    if (context.clusterId === undefined && initial !== undefined) {
+      context.clusterId = clusterIdOf(initial);
       context.emit({ type: 'persistClusterId', clusterId: context.clusterId });
     }
     if (this.#persisted !== undefined) {
       // The --peers of a broker that has joined later say nothing about the voters that the cluster was meant to have.
-      const isFounder = founding?.some((voter) => isSameReplica(voter, context.self)) ?? false;
-      this.#persist(isFounder && this.#canAddVoters() ? { named: this.addresses, founded: true } : undefined);
+      const isBootstrapVoter = initial?.some((voter) => isSameReplica(voter, context.self)) ?? false;
+      this.#persist(isBootstrapVoter && this.#canAddVoters() ? { named: this.addresses, founded: true } : undefined);
     }
   }
 

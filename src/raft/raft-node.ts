@@ -65,9 +65,9 @@ export class RaftNode {
     this.#context = context;
     context.now = now;
     // A broker saves its peers before it votes. So without that file, it has begun to found a cluster alone, and must finish that.
-    const isLoneFounder =
+    const isBootstrappingAlone =
       formation === undefined && clusterId === undefined && options.voters.latest.map(({ id }) => id).join() === String(context.self.id);
-    context.formation = new ClusterFormation(context, isLoneFounder ? { named: [], founded: false } : formation, now);
+    context.formation = new ClusterFormation(context, isBootstrappingAlone ? { named: [], founded: false } : formation, now);
     context.transitionTo = {
       unattached: (epoch, electionAt) => this.#becomeUnattached(epoch, electionAt),
       follower: (epoch, leader) => this.#becomeFollower(epoch, leader),
@@ -79,8 +79,8 @@ export class RaftNode {
     // If this node was the leader of this epoch, it has voted for itself, even if the saved state contains no vote.
     const votedFor = election.leaderId === context.self.id ? context.self : election.votedFor;
     const isOnlyVoter = context.electionVoters().length === 1 && context.quorumSize() === 1;
-    const holds = isOnlyVoter ? context.config.holdsOnlyVoter : context.config.holdsOtherVoters && founded && clusterId !== undefined;
-    if (holds && !isEmpty && !isLoneFounder && context.canStartElection) context.heldVoters = context.voters.latest;
+    const defers = isOnlyVoter ? context.config.defersAsOnlyVoter : context.config.defersAmongVoters && founded && clusterId !== undefined;
+    if (defers && !isEmpty && !isBootstrappingAlone && context.canStartElection) context.deferringVoters = context.voters.latest;
     const firstElectionAt = now + 100 + context.random.below(Math.max(1, Math.ceil(context.config.electionTimeoutMs / 2)));
     this.#state = new Unattached(context, votedFor, isOnlyVoter || (clusterId === undefined && isEmpty) ? now : firstElectionAt);
     context.current = this.#state;
@@ -166,9 +166,9 @@ export class RaftNode {
     return Math.min(this.#state.deadline(), this.#context.nextRequestTimeout(), this.#context.formation.deadline());
   }
 
-  /** See {@link RaftContext.isHeld}. */
-  get isHeld(): boolean {
-    return this.#context.isHeld;
+  /** See {@link RaftContext.isElectionDeferred}. */
+  get isElectionDeferred(): boolean {
+    return this.#context.isElectionDeferred;
   }
 
   get formation(): Pick<ClusterFormation, 'addsLateBrokers' | 'silentAddresses'> {
@@ -189,7 +189,7 @@ export class RaftNode {
     else if (event.type === 'response') this.#handleResponse(event.requestId, event.response);
     else if (event.type === 'failed') this.#handleFailure(event.requestId, event.refused);
     else if (event.type === 'flushed') this.#state.flushed();
-    else if (event.type === 'release') context.heldVoters = undefined;
+    else if (event.type === 'allowElection') context.deferringVoters = undefined;
     else if (event.type === 'adopt') this.#adopt(event);
     else if (event.type === 'resign') this.#handleResign(event.epoch, event.shutdown);
     else if (this.#state instanceof Follower) {
@@ -228,12 +228,12 @@ export class RaftNode {
   #adopt({ after, batches, bytes }: Extract<RaftEvent, { type: 'adopt' }>): void {
     const context = this.#context;
     const { endOffset, lastEpoch } = context.log;
-    if (!context.isHeld || this.#shuttingDown || after.endOffset !== endOffset || after.epoch !== lastEpoch) return;
+    if (!context.isElectionDeferred || this.#shuttingDown || after.endOffset !== endOffset || after.epoch !== lastEpoch) return;
     if (this.#state.name !== 'unattached' || batches[0]?.baseOffset !== endOffset) return;
     this.#becomeUnattached(Math.max(this.epoch, batches.at(-1)!.epoch));
     context.appendCopied(batches, bytes);
     context.emit({ type: 'flush' });
-    context.heldVoters = context.voters.latest;
+    context.deferringVoters = context.voters.latest;
   }
 
   #handleResponse(requestId: number, response: RaftResponse): void {

@@ -108,7 +108,7 @@ export class Raft {
   /** Effects that RaftNode has returned and that are not carried out yet. */
   #effects: RaftEffect[] = [];
   readonly #requests: PendingRequests;
-  #isUnconfirmed = false;
+  #isProvisional = false;
   /** Why the last request to a peer failed, by `host:port`. The entry of a peer is removed when the peer responds again. */
   readonly #unreachablePeers = new Map<string, string>();
   readonly #lostVoters = new LostVoters();
@@ -306,26 +306,26 @@ export class Raft {
     return own.epoch !== epoch || own.endOffset < endOffset;
   }
 
-  /** Whether this node starts no election until {@link release}; see {@link RaftConfig.holdsOnlyVoter}. */
-  get isHeld(): boolean {
-    return this.#node.isHeld;
+  /** Whether this node starts no election until {@link allowElection}; see {@link RaftConfig.defersAsOnlyVoter}. */
+  get isElectionDeferred(): boolean {
+    return this.#node.isElectionDeferred;
   }
 
-  release({ isUnconfirmed = false } = {}): void {
-    this.#isUnconfirmed = isUnconfirmed;
-    this.#dispatch({ type: 'release' });
+  allowElection({ isProvisional = false } = {}): void {
+    this.#isProvisional = isProvisional;
+    this.#dispatch({ type: 'allowElection' });
   }
 
   /**
    * Whether the only voter leads, although its log may be an older copy. Until {@link confirm}, it hides its epoch from every node that may
    * know more. Later voters would otherwise follow it, and stop.
    */
-  get isUnconfirmed(): boolean {
-    return this.#isUnconfirmed && this.voters.length === 1;
+  get isProvisional(): boolean {
+    return this.#isProvisional && this.voters.length === 1;
   }
 
   confirm(): void {
-    this.#isUnconfirmed = false;
+    this.#isProvisional = false;
   }
 
   /** Reads the next batches for a log with this end. Returns none unless that log is a prefix of this one. */
@@ -355,7 +355,7 @@ export class Raft {
   }
 
   /** Whether this broker has founded the cluster while an address in `--peers` was silent, and no broker has joined from there since. */
-  get isFounding(): boolean {
+  get isBootstrapping(): boolean {
     return this.#node.formation.addsLateBrokers;
   }
 
@@ -504,7 +504,7 @@ export class Raft {
    * find the leader by itself.
    */
   announceLeader({ id, directoryId, address }: Voter): void {
-    if (this.#node.leaderState === undefined || this.isUnconfirmed) return;
+    if (this.#node.leaderState === undefined || this.isProvisional) return;
     const leader = { epoch: this.#node.epoch, leaderId: this.nodeId, leaderAddress: this.#self.address };
     const request = { type: 'beginQuorumEpoch', clusterId: this.clusterId ?? null, ...leader, voter: { id, directoryId } } as const;
     this.#peers.send({ id, address }, request, this.#config.requestTimeoutMs).catch(ignoreError);
@@ -541,7 +541,7 @@ export class Raft {
   }
 
   #handleRequest<T extends RaftResponse['type']>(request: RaftRequest, _type: T): Promise<Extract<RaftResponse, { type: T }>> {
-    if (this.#closed || !this.#started || (this.isUnconfirmed && this.#mayKnowMore(request)))
+    if (this.#closed || !this.#started || (this.isProvisional && this.#mayKnowMore(request)))
       return Promise.reject(new KafkaError('BROKER_NOT_AVAILABLE', 'This broker is not part of the metadata quorum.'));
     return this.#requests.open((requestId) => this.#dispatch({ type: 'request', requestId, request }));
   }

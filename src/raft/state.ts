@@ -63,6 +63,6 @@ export interface NodeView {
   readonly election: ElectionState;
   readonly current: RaftState;
   readonly leader: KnownLeader | undefined;
-  readonly isHeld: boolean;
+  readonly isElectionDeferred: boolean;
   readonly canStartElection: boolean;
 }

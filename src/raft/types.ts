@@ -245,8 +245,8 @@ export type RaftEvent =
   | { readonly type: 'snapshotReady'; readonly snapshot: SnapshotId; readonly voters: readonly Voter[] }
   /** A fetched snapshot was corrupt and has been deleted. */
   | { readonly type: 'snapshotCorrupt'; readonly snapshot: SnapshotId }
-  /** Lets a held voter start elections; see {@link RaftConfig.holdsOnlyVoter} and {@link RaftConfig.holdsOtherVoters}. */
-  | { readonly type: 'release' }
+  /** Lets a held voter start elections; see {@link RaftConfig.defersAsOnlyVoter} and {@link RaftConfig.defersAmongVoters}. */
+  | { readonly type: 'allowElection' }
   /** An observer has these batches after the records that end at `after`. */
   | { readonly type: 'adopt'; readonly after: EpochEnd; readonly batches: readonly BatchInfo[]; readonly bytes: Buffer }
   /** Gives up leadership. If `shutdown` is true, the node also leaves the quorum. */
@@ -331,10 +331,10 @@ export interface RaftConfig {
   readonly skippedEpochs: number;
   /** Whether this node can form a new cluster. Otherwise it waits until a peer belongs to a cluster, and joins as an observer. */
   readonly formsCluster: boolean;
-  /** Whether a node that starts as the only voter waits for the event `release`. Its log may be a copy from before other voters joined. */
-  readonly holdsOnlyVoter: boolean;
+  /** Whether a node that starts as the only voter waits for the event `allowElection`. Its log may be a copy from before other voters joined. */
+  readonly defersAsOnlyVoter: boolean;
   /** Whether a node that starts as one of several voters waits too. All logs may be copies, of which the latest must win. */
-  readonly holdsOtherVoters: boolean;
+  readonly defersAmongVoters: boolean;
 }
 
 export const defaultRaftConfig: RaftConfig = {
@@ -349,6 +349,6 @@ export const defaultRaftConfig: RaftConfig = {
   formationGraceMs: 10_000,
   maxVoters: 5,
   formsCluster: true,
-  holdsOnlyVoter: false,
-  holdsOtherVoters: false,
+  defersAsOnlyVoter: false,
+  defersAmongVoters: false,
 };

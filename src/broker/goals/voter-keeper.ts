@@ -35,7 +35,7 @@ export interface VoterKeeperOptions {
   readonly raft: Pick<
     Raft,
     | 'voters'
-    | 'isFounding'
+    | 'isBootstrapping'
     | 'hasInitialVoters'
     | 'committedVoters'
     | 'describeQuorum'
@@ -133,8 +133,9 @@ export class VoterKeeper {
     if (change === undefined) return true;
     const gracePeriod = this.#gracePeriod;
     // All founders vote at first, which no operator has chosen.
-    const areFounders = raft.hasInitialVoters && !raft.isFounding && !layout.members.some(({ isPinned }) => isPinned);
-    const isUrgent = areFounders || readGoals(this.#state.image).retiring.length > 0 || layout.members.some(({ isLeaving }) => isLeaving);
+    const hasBootstrapVoters = raft.hasInitialVoters && !raft.isBootstrapping && !layout.members.some(({ isPinned }) => isPinned);
+    const isUrgent =
+      hasBootstrapVoters || readGoals(this.#state.image).retiring.length > 0 || layout.members.some(({ isLeaving }) => isLeaving);
     if (!isUrgent && gracePeriod?.delays === change.type && gracePeriod.target === target && clock.monotonic() < gracePeriod.until)
       return true;
 
@@ -208,7 +209,7 @@ export class VoterKeeper {
     }));
     const staying = image.brokers.all().filter(({ id }) => drained.length === 0 || !retiring.includes(id)).length;
     // A voter that is no broker may be one that has not registered yet.
-    const isIncomplete = drained.length === 0 && (raft.isFounding || members.some(({ isPinned }) => isPinned));
+    const isIncomplete = drained.length === 0 && (raft.isBootstrapping || members.some(({ isPinned }) => isPinned));
     return { members, leaderId: nodeId, target: configs.broker(image, targetConfig), expectsThird: staying >= 3 || isIncomplete };
   }
 

@@ -93,10 +93,10 @@ export class BrokerStatus {
   get #isAboutToFound(): boolean {
     const { raft, brokerCount } = this.#options;
     const silent = raft.isFormed ? 0 : raft.silentAddresses.length;
-    return silent > 0 && brokerCount - silent >= this.#foundersNeeded;
+    return silent > 0 && brokerCount - silent >= this.#bootstrapVotersNeeded;
   }
 
-  get #foundersNeeded(): number {
+  get #bootstrapVotersNeeded(): number {
     const { brokerCount, configs, image } = this.#options;
     return configs.broker(image(), 'controller.quorum.formation.require.all') ? brokerCount : Math.floor(brokerCount / 2) + 1;
   }
@@ -177,7 +177,7 @@ export class BrokerStatus {
     if (!this.#options.raft.isFormed) {
       const why = this.#isAboutToFound
         ? `it waits up to ${formationGraceMs / 1000} s for ${this.#options.raft.silentAddresses.map(formatAddress).join(', ')}, which may have a cluster`
-        : `it needs ${this.#foundersNeeded} of the ${this.#options.brokerCount} brokers in --peers to be up (if one is gone for good, remove it from --peers)`;
+        : `it needs ${this.#bootstrapVotersNeeded} of the ${this.#options.brokerCount} brokers in --peers to be up (if one is gone for good, remove it from --peers)`;
       return { ready: false, why: `the cluster is not formed yet: ${why}` };
     }
     if (this.#options.disk.wantsFence)

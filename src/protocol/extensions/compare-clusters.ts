@@ -3,7 +3,7 @@ import { array, bool, bytes, defineApi, errorCode, int32, int64, type ResponseOf
 const node = () => ({ id: int32({ default: -1 }), host: string('identifier'), port: int32() });
 
 /** What a broker knows about the cluster that its data directory belongs to. */
-const standing = () =>
+const peerStatus = () =>
   struct({
     ...node(),
     directoryId: uuid(),
@@ -13,7 +13,7 @@ const standing = () =>
     sinceMs: int64(),
     voters: array(node()),
     /** Whether it has founded the cluster without all brokers in its `--peers`, and still waits for one. */
-    isFounding: bool(),
+    isBootstrapping: bool(),
     /** Whether any of its partitions has had a record. For a broker that is its own only voter, an empty topic counts too. */
     hasRecords: bool(),
     /** The epoch of the last record in its metadata log. */
@@ -23,7 +23,7 @@ const standing = () =>
     /** The end of its metadata log. */
     logEndOffset: int64({ tag: 0 }),
     /** Whether it is a voter that has just started, and starts no election yet. */
-    isHeld: bool({ tag: 1 }),
+    isElectionDeferred: bool({ tag: 1 }),
   });
 
 /** CompareClusters: two brokers tell each other which cluster they belong to. Only brokers may send it, also those of another cluster. */
@@ -34,16 +34,16 @@ export const compareClusters = defineApi({
   flexible: '0+',
   listeners: ['broker', 'controller'],
   request: {
-    sender: standing(),
+    sender: peerStatus(),
     /** The member of the sender's cluster that should be at this address. The id is -1 if the sender only asks. */
-    claimed: struct(node()),
+    expected: struct(node()),
   },
   response: {
     errorCode: errorCode(),
-    responder: standing(),
+    responder: peerStatus(),
     /** For a held sender: the batches that an observer has after the end of the sender's metadata log. */
     laterMetadata: bytes({ tag: 0 }),
   },
 });
 
-export type Standing = ResponseOf<typeof compareClusters>['responder'];
+export type PeerStatus = ResponseOf<typeof compareClusters>['responder'];

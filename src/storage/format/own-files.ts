@@ -31,8 +31,8 @@ export const ownFiles = {
 
   // broker/
   peers: 'peers.json',
-  /** Keeps the claim until the broker has followed it, so that a restart does not serve the abandoned history again. */
-  clusterClaim: 'claim.json',
+  /** Keeps the rejoin request until the broker has followed it, so that a restart does not serve the abandoned history again. */
+  rejoinRequest: 'claim.json',
   successorLease: 'bucket.claim',
   /** Exists from before the first write of a restore until after the last one. */
   unfinishedRestore: 'unfinished-restore.json',

@@ -4,7 +4,7 @@ import { ClusterMismatchError, leaveQuorum, metadataTopicName, readJsonWithCheck
 import { type LogDirectory, ownFiles, readMetaProperties, writeMetaProperties } from '#storage';
 
 /** The cluster that a broker's address belongs to. */
-export type Claim = {
+export type RejoinRequest = {
   readonly clusterId: string;
   /** Brokers of that cluster. The first one is the witness. */
   readonly addresses: readonly Address[];
@@ -22,27 +22,27 @@ export function hasRecords(logDirectory: LogDirectory): boolean {
 }
 
 /** Whether following a claim would lose records or topics. */
-export function hasOwnData(logDirectory: LogDirectory, claim: Claim): boolean {
-  return claim.alone?.hasTopics === true || hasRecords(logDirectory);
+export function hasOwnData(logDirectory: LogDirectory, rejoinRequest: RejoinRequest): boolean {
+  return rejoinRequest.alone?.hasTopics === true || hasRecords(logDirectory);
 }
 
-export function saveClaim(disk: Disk, logDirectory: LogDirectory, claim: Claim): Promise<void> {
-  return writeJsonWithChecksum(disk, `${logDirectory.path}/${ownFiles.clusterClaim}`, claim);
+export function saveRejoinRequest(disk: Disk, logDirectory: LogDirectory, rejoinRequest: RejoinRequest): Promise<void> {
+  return writeJsonWithChecksum(disk, `${logDirectory.path}/${ownFiles.rejoinRequest}`, rejoinRequest);
 }
 
 /** The error with which a claimed broker ends its run. @param clusterId the cluster of its data directory */
-export function claimError(logDirectory: LogDirectory, clusterId: string | undefined, claim: Claim): ClusterMismatchError {
+export function rejoinError(logDirectory: LogDirectory, clusterId: string | undefined, rejoinRequest: RejoinRequest): ClusterMismatchError {
   const { path } = logDirectory;
-  const peers = claim.addresses.map(formatAddress);
+  const peers = rejoinRequest.addresses.map(formatAddress);
   const conflict =
-    claim.clusterId === clusterId
+    rejoinRequest.clusterId === clusterId
       ? `${path} is an older copy: the broker at ${peers[0]} has later metadata of this cluster`
-      : `${path} belongs to cluster ${clusterId}, but the broker at ${peers[0]} shows that this broker is a member of cluster ${claim.clusterId}`;
-  if (!hasOwnData(logDirectory, claim))
+      : `${path} belongs to cluster ${clusterId}, but the broker at ${peers[0]} shows that this broker is a member of cluster ${rejoinRequest.clusterId}`;
+  if (!hasOwnData(logDirectory, rejoinRequest))
     return new RejoinError(`${conflict}. This broker has no records, so it joins that broker's cluster.`);
   return new ClusterMismatchError(
     `${conflict}. Its topics and records may exist nowhere else, and nothing was deleted. ` +
-      (claim.alone === undefined ? '' : 'If this broker is meant to run alone, use another --port, or stop that cluster. ') +
+      (rejoinRequest.alone === undefined ? '' : 'If this broker is meant to run alone, use another --port, or stop that cluster. ') +
       `To rejoin the cluster, move the directory away, and start with a new one and --peers=${peers.join(',')}. ` +
       'To get the records out, see "Records in an old directory" in docs/operating/lost-disks.md.',
   );
@@ -53,21 +53,31 @@ export function claimError(logDirectory: LogDirectory, clusterId: string | undef
  * @returns the claim if it may have lapsed. The broker must not serve until it knows
  * @throws ClusterMismatchError if the directory has records
  */
-export async function followClaim(disk: Disk, logDirectory: LogDirectory, random: Random, log: Logger): Promise<Claim | undefined> {
+export async function followRejoinRequest(
+  disk: Disk,
+  logDirectory: LogDirectory,
+  random: Random,
+  log: Logger,
+): Promise<RejoinRequest | undefined> {
   const { path } = logDirectory;
-  const claim = readJsonWithChecksum(disk, `${path}/${ownFiles.clusterClaim}`) as Claim | undefined;
-  const properties = claim && readMetaProperties(disk, path);
-  if (claim === undefined || properties === undefined) return undefined;
-  if (claim.alone !== undefined && hasOwnData(logDirectory, claim)) return claim;
-  const error = claimError(logDirectory, properties.clusterId, claim);
+  const rejoinRequest = readJsonWithChecksum(disk, `${path}/${ownFiles.rejoinRequest}`) as RejoinRequest | undefined;
+  const properties = rejoinRequest && readMetaProperties(disk, path);
+  if (rejoinRequest === undefined || properties === undefined) return undefined;
+  if (rejoinRequest.alone !== undefined && hasOwnData(logDirectory, rejoinRequest)) return rejoinRequest;
+  const error = rejoinError(logDirectory, properties.clusterId, rejoinRequest);
   if (!(error instanceof RejoinError)) throw error;
-  log.warn({ clusterId: claim.clusterId }, error.message);
-  await leaveQuorum(disk, logDirectory, claim.addresses, `this broker has left it, and has joined cluster ${claim.clusterId}`);
-  await writeMetaProperties(disk, path, { ...properties, clusterId: claim.clusterId, directoryId: random.uuid() });
-  await removeClaim(disk, logDirectory);
+  log.warn({ clusterId: rejoinRequest.clusterId }, error.message);
+  await leaveQuorum(
+    disk,
+    logDirectory,
+    rejoinRequest.addresses,
+    `this broker has left it, and has joined cluster ${rejoinRequest.clusterId}`,
+  );
+  await writeMetaProperties(disk, path, { ...properties, clusterId: rejoinRequest.clusterId, directoryId: random.uuid() });
+  await removeRejoinRequest(disk, logDirectory);
   return undefined;
 }
 
-export function removeClaim(disk: Disk, { path }: LogDirectory): Promise<void> {
-  return removeFile(disk, path, ownFiles.clusterClaim);
+export function removeRejoinRequest(disk: Disk, { path }: LogDirectory): Promise<void> {
+  return removeFile(disk, path, ownFiles.rejoinRequest);
 }

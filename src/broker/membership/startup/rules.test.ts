@@ -1,10 +1,18 @@
 import { expect, test } from 'vitest';
-import type { Standing } from '#protocol/extensions/compare-clusters.ts';
-import { decideStart, explainConflict, extendsWait, type Peer, type StartFacts, yieldsToClaim, yieldsToLateBroker } from './rules.ts';
+import type { PeerStatus } from '#protocol/extensions/compare-clusters.ts';
+import {
+  acceptsRejoinRequest,
+  decideStart,
+  explainConflict,
+  extendsWait,
+  type Peer,
+  type StartFacts,
+  stepsDownForLateBroker,
+} from './rules.ts';
 
 const member = (id: number) => ({ id, host: `broker-${id}`, port: 9092 });
-const standing = (id: number, changes: Partial<Standing>) =>
-  ({ ...member(id), sinceMs: 100n, voters: [member(id)], isFounding: false, hasRecords: true, ...changes }) as Standing;
+const peerStatus = (id: number, changes: Partial<PeerStatus>) =>
+  ({ ...member(id), sinceMs: 100n, voters: [member(id)], isBootstrapping: false, hasRecords: true, ...changes }) as PeerStatus;
 
 test.each([
   { when: 'it is alone, and its cluster is younger', yields: true },
@@ -14,18 +22,18 @@ test.each([
     sender: { voters: [member(2), member(3)] },
     yields: true,
   },
-  { when: 'the claim names another id', claimed: { id: 7 }, yields: false },
-  { when: 'the claim names another address', claimed: { port: 1 }, yields: false },
+  { when: 'the claim names another id', expected: { id: 7 }, yields: false },
+  { when: 'the claim names another address', expected: { port: 1 }, yields: false },
   { when: 'its quorum has several voters', own: { voters: [member(1), member(5)] }, yields: false },
-  { when: 'its cluster is older', own: { sinceMs: 1n }, sender: { isFounding: true }, yields: false },
+  { when: 'its cluster is older', own: { sinceMs: 1n }, sender: { isBootstrapping: true }, yields: false },
   {
     when: 'it is older, but empty, and founders have waited for it',
     own: { sinceMs: 1n, hasRecords: false },
-    sender: { isFounding: true },
+    sender: { isBootstrapping: true },
     yields: true,
   },
-])('a claimed broker gives way ($yields) if $when (C2)', ({ own = {}, sender = {}, claimed = {}, yields }) => {
-  expect(yieldsToClaim(standing(1, own), standing(2, { sinceMs: 50n, ...sender }), { ...member(1), ...claimed })).toBe(yields);
+])('a claimed broker gives way ($yields) if $when (C2)', ({ own = {}, sender = {}, expected = {}, yields }) => {
+  expect(acceptsRejoinRequest(peerStatus(1, own), peerStatus(2, { sinceMs: 50n, ...sender }), { ...member(1), ...expected })).toBe(yields);
 });
 
 test.each([
@@ -34,36 +42,43 @@ test.each([
   { late: { sinceMs: 50n, hasRecords: false }, hasTopics: true, yields: false },
   { late: { sinceMs: 50n, hasRecords: false }, hasTopics: false, yields: true },
 ])('founders give way only to an older cluster that has more to lose: %o', ({ late, hasTopics, yields }) => {
-  expect(yieldsToLateBroker(standing(2, { isFounding: true }), standing(1, late), hasTopics)).toBe(yields);
+  expect(stepsDownForLateBroker(peerStatus(2, { isBootstrapping: true }), peerStatus(1, late), hasTopics)).toBe(yields);
 });
 
 const three = [1, 2, 3].map(member);
-const log = { clusterId: 'ours', voters: three, isHeld: true, lastEpoch: 5, logEndOffset: 50n, committed: { epoch: 4, endOffset: 40n } };
+const log = {
+  clusterId: 'ours',
+  voters: three,
+  isElectionDeferred: true,
+  lastEpoch: 5,
+  logEndOffset: 50n,
+  committed: { epoch: 4, endOffset: 40n },
+};
 const silent = (id: number, listed: Peer['listed'] = 'former'): Peer => ({
   address: member(id),
   answer: undefined,
   listed,
-  provesOlderCopy: false,
+  provesStale: false,
 });
-const up = (id: number, changes: Partial<Standing> = {}): Peer => ({ ...silent(id), answer: standing(id, { ...log, ...changes }) });
-const claim = { clusterId: 'theirs', addresses: [member(2)], alone: { ...member(1), hasTopics: true } };
+const up = (id: number, changes: Partial<PeerStatus> = {}): Peer => ({ ...silent(id), answer: peerStatus(id, { ...log, ...changes }) });
+const rejoinRequest = { clusterId: 'theirs', addresses: [member(2)], alone: { ...member(1), hasTopics: true } };
 
 /** Returns the action of broker 1, and after how many seconds it comes. */
-function outcomeOf(voters: Standing['voters'], changes: Partial<StartFacts>): string {
+function outcomeOf(voters: PeerStatus['voters'], changes: Partial<StartFacts>): string {
   const facts = {
-    own: standing(1, { ...log, voters }),
+    own: peerStatus(1, { ...log, voters }),
     isEmpty: false,
     peers: [],
     brokers: [],
     retired: 0,
     wasRecovered: false,
-    claim: undefined,
+    rejoinRequest: undefined,
     ...changes,
   };
   for (let seconds = 0; seconds < 60; seconds++) {
     const decision = decideStart({ ...facts, waitedMs: seconds * 1000 });
     if (decision.action !== 'wait')
-      return `${'isUnconfirmed' in decision && decision.isUnconfirmed ? 'lead unconfirmed' : decision.action} ${seconds}`;
+      return `${'isProvisional' in decision && decision.isProvisional ? 'lead unconfirmed' : decision.action} ${seconds}`;
   }
   return 'wait';
 }
@@ -77,17 +92,17 @@ test.each<[string, Partial<StartFacts>, string]>([
   ['its only peer is silent', { peers: [silent(2)], brokers: [member(2)] }, 'lead unconfirmed 10'],
   ['its log and --peers name different brokers', { peers: [silent(2, 'new')], brokers: [member(3)] }, 'wait'],
   ['its log has a third broker', { peers: [silent(2)], brokers: three.slice(1) }, 'wait'],
-  ['a peer has later metadata', { peers: [{ ...up(2), provesOlderCopy: true }] }, 'wait'],
+  ['a peer has later metadata', { peers: [{ ...up(2), provesStale: true }] }, 'wait'],
   ['its quorum was recovered', { peers: [silent(2), silent(3)], wasRecovered: true }, 'go on 0'],
   ['its peer has another cluster', { peers: [up(2, { clusterId: 'theirs' })] }, 'leave 0'],
-  ['its claimant responds', { claim, peers: [{ ...up(2, { clusterId: 'theirs' }), listed: 'no' }] }, 'leave 0'],
-  ['its claimant is gone', { claim, peers: [silent(2, 'no')] }, 'go on 10'],
-  ['it has left the claimed address', { claim: { ...claim, alone: { ...member(7), hasTopics: true } } }, 'go on 0'],
+  ['its claimant responds', { rejoinRequest, peers: [{ ...up(2, { clusterId: 'theirs' }), listed: 'no' }] }, 'leave 0'],
+  ['its claimant is gone', { rejoinRequest, peers: [silent(2, 'no')] }, 'go on 10'],
+  ['it has left the claimed address', { rejoinRequest: { ...rejoinRequest, alone: { ...member(7), hasTopics: true } } }, 'go on 0'],
 ])('the only voter decides if %s', (_, facts, outcome) => {
   expect(outcomeOf([member(1)], facts)).toBe(outcome);
 });
 
-const noLog = { voters: [], isHeld: false, logEndOffset: 0n };
+const noLog = { voters: [], isElectionDeferred: false, logEndOffset: 0n };
 const theirs = (id: number, voters = three) => up(id, { clusterId: 'theirs', voters });
 
 test.each<[string, Peer[], seconds: number | undefined, isEmpty?: boolean]>([
@@ -99,7 +114,15 @@ test.each<[string, Peer[], seconds: number | undefined, isEmpty?: boolean]>([
   ['its voters run alone, and may give way', [theirs(1, [member(1)]), theirs(2, [member(2)]), up(4)], undefined],
   ['it has records', [theirs(1), theirs(2), theirs(3), up(4)], undefined, false],
 ])('a new broker decides whether to leave the cluster that it has heard of, if %s', (_, peers, seconds, isEmpty = true) => {
-  const facts = { own: standing(5, { ...log, ...noLog }), isEmpty, peers, brokers: [], retired: 0, wasRecovered: false, claim: undefined };
+  const facts = {
+    own: peerStatus(5, { ...log, ...noLog }),
+    isEmpty,
+    peers,
+    brokers: [],
+    retired: 0,
+    wasRecovered: false,
+    rejoinRequest: undefined,
+  };
 
   const leavesAfter = [0, 9, 10, 60].find((each) => decideStart({ ...facts, waitedMs: each * 1000 }).action === 'leave');
 
@@ -113,8 +136,8 @@ test.each<[string, Peer[], string]>([
   ['a voter has a longer log', [up(2), up(3, { logEndOffset: 51n })], 'go on 10'],
   ['a voter is silent', [up(2), silent(3)], 'go on 10'],
   ['an observer is silent', [up(2), up(3), silent(4)], 'go on 3'],
-  ['a voter has kept running', [up(2, { isHeld: false }), silent(3)], 'go on 0'],
-  ['a voter has a new disk', [up(2), up(3, { voters: [], isHeld: false })], 'go on 0'],
+  ['a voter has kept running', [up(2, { isElectionDeferred: false }), silent(3)], 'go on 0'],
+  ['a voter has a new disk', [up(2), up(3, { voters: [], isElectionDeferred: false })], 'go on 0'],
 ])('one of three voters decides if %s', (_, peers, outcome) => {
   expect(outcomeOf(three, { peers })).toBe(outcome);
 });
@@ -124,19 +147,19 @@ test.each([
   { lastEpoch: 5, uptimeMs: 30_000, waits: false },
   { lastEpoch: 6, uptimeMs: 60_000, waits: false },
 ])('a cold start keeps waiting only for a voter with a later log, and not forever: %o', ({ lastEpoch, uptimeMs, waits }) => {
-  expect(extendsWait(standing(1, log), standing(2, { ...log, lastEpoch }), uptimeMs)).toBe(waits);
+  expect(extendsWait(peerStatus(1, log), peerStatus(2, { ...log, lastEpoch }), uptimeMs)).toBe(waits);
 });
 
-test.each<[string, Partial<Standing>, Partial<Standing>, boolean, RegExp]>([
+test.each<[string, Partial<PeerStatus>, Partial<PeerStatus>, boolean, RegExp]>([
   ['the others only lag', {}, { lastEpoch: 4 }, false, /^nothing$/],
   ['it only lags', {}, { lastEpoch: 6 }, true, /^nothing$/],
   ['it has a new disk', { logEndOffset: 0n, lastEpoch: 0 }, {}, true, /^nothing$/],
   ['all have new disks', { logEndOffset: 0n }, { logEndOffset: 0n }, false, /If all disks were lost/],
   ['its voters were replaced', {}, { clusterId: 'theirs' }, true, /another cluster .* \(2, 3\)/],
-  ['its voters have forgotten a committed epoch', {}, { lastEpoch: 3, isHeld: false }, false, /two histories/],
+  ['its voters have forgotten a committed epoch', {}, { lastEpoch: 3, isElectionDeferred: false }, false, /two histories/],
   ['its voters were restored', {}, { lastEpoch: 4 }, true, /two histories/],
 ])('a broker advises a step only with evidence: %s', (_, own, others, lacks, advice) => {
-  const responders = [2, 3].map((id) => standing(id, { ...log, ...others }));
+  const responders = [2, 3].map((id) => peerStatus(id, { ...log, ...others }));
 
-  expect(explainConflict(standing(1, { ...log, ...own }), responders, () => lacks) ?? 'nothing').toMatch(advice);
+  expect(explainConflict(peerStatus(1, { ...log, ...own }), responders, () => lacks) ?? 'nothing').toMatch(advice);
 });

@@ -12,13 +12,14 @@ import {
   type Timer,
 } from '#platform';
 import { KafkaError, type RequestOf, type ResponseInput } from '#protocol';
-import { compareClusters, type Standing } from '#protocol/extensions/compare-clusters.ts';
+import { compareClusters, type PeerStatus } from '#protocol/extensions/compare-clusters.ts';
 import { ClusterMismatchError, readJsonWithChecksum, writeJsonWithChecksum } from '#raft';
 import { ownFiles } from '#storage/format/own-files.ts';
 import type { BrokerParts } from '../../broker-parts.ts';
 import { interBrokerAddress } from '../../replicas/replication-peers.ts';
-import { claimError, hasOwnData, hasRecords, removeClaim, saveClaim } from './rejoin-request.ts';
+import { hasOwnData, hasRecords, rejoinError, removeRejoinRequest, saveRejoinRequest } from './rejoin-request.ts';
 import {
+  acceptsRejoinRequest,
   decideStart,
   explainConflict,
   extendsWait,
@@ -26,13 +27,12 @@ import {
   isOtherCluster,
   type Peer,
   type StartFacts,
-  yieldsToClaim,
-  yieldsToLateBroker,
+  stepsDownForLateBroker,
 } from './rules.ts';
 
 const intervalMs = 1000;
 /** The interval while this broker is a held voter. */
-const heldIntervalMs = 100;
+const deferredIntervalMs = 100;
 const requestTimeoutMs = 2000;
 
 type Member = Address & { readonly id: number };
@@ -40,7 +40,7 @@ const nobody: Member = { id: -1, host: '', port: 0 };
 
 export interface IdentityCheckOptions {
   readonly platform: Pick<Platform, 'clock' | 'disk'>;
-  readonly parts: Pick<BrokerParts, 'claim' | 'client' | 'endpoints' | 'log' | 'logDirectory' | 'raft'>;
+  readonly parts: Pick<BrokerParts, 'rejoinRequest' | 'client' | 'endpoints' | 'log' | 'logDirectory' | 'raft'>;
   /** The addresses in `--peers`. */
   readonly peers: readonly Address[];
   image(): MetadataImage;
@@ -60,9 +60,9 @@ export class IdentityCheck {
   /** The addresses in `--peers`, of the other voters at the start, and of a cluster that has claimed this broker. */
   readonly #addresses: readonly Address[];
   /** The last response from each of them. 'unknown' is that of an older version, or of Apache Kafka. */
-  readonly #answers = new Map<Address, Standing | 'unknown'>();
+  readonly #answers = new Map<Address, PeerStatus | 'unknown'>();
   /** The brokers that have responded to their latest call, or have called since, by address. */
-  readonly #responders = new Map<string, Standing>();
+  readonly #responders = new Map<string, PeerStatus>();
   /** The addresses to which a request is in flight. */
   readonly #calling = new Set<string>();
   readonly #warnings: LogLimiter;
@@ -80,9 +80,9 @@ export class IdentityCheck {
 
   constructor(options: IdentityCheckOptions) {
     this.#options = options;
-    const { raft, claim, endpoints } = options.parts;
-    const claimants = claim?.alone && isSameAddress(claim.alone, endpoints[0]!) ? claim.addresses : [];
-    const voters = raft.isHeld ? raft.voters.filter(({ id }) => id !== raft.nodeId).map(({ address }) => address) : [];
+    const { raft, rejoinRequest, endpoints } = options.parts;
+    const claimants = rejoinRequest?.alone && isSameAddress(rejoinRequest.alone, endpoints[0]!) ? rejoinRequest.addresses : [];
+    const voters = raft.isElectionDeferred ? raft.voters.filter(({ id }) => id !== raft.nodeId).map(({ address }) => address) : [];
     const unlisted = [...voters, ...claimants].filter((one) => !options.peers.some((peer) => isSameAddress(peer, one)));
     this.#addresses = [...options.peers, ...unlisted];
     this.#formerPeers = readPeers(options.platform.disk, options.parts.logDirectory.path);
@@ -105,26 +105,27 @@ export class IdentityCheck {
   explainWait(): string | undefined {
     const { raft } = this.#options.parts;
     const conflict = explainConflict(this.#describeLog(), [...this.#responders.values()], (end) => raft.lacks(end));
-    return conflict ?? (raft.isHeld ? this.#waitReason : undefined);
+    return conflict ?? (raft.isElectionDeferred ? this.#waitReason : undefined);
   }
 
   /** Handles CompareClusters. */
-  async respond({ sender, claimed }: RequestOf<typeof compareClusters>): Promise<ResponseInput<typeof compareClusters>> {
+  async respond({ sender, expected }: RequestOf<typeof compareClusters>): Promise<ResponseInput<typeof compareClusters>> {
     const { raft } = this.#options.parts;
     const own = await this.#describeSelf();
     if (isOtherCluster(own, sender)) {
-      if (yieldsToClaim(own, sender, claimed)) this.#giveWay(sender);
+      if (acceptsRejoinRequest(own, sender, expected)) this.#giveWay(sender);
       // The broker that the founders have waited for may be back. Only a call to its address in `--peers` can prove that.
-      else if (own.isFounding && sender.sinceMs < own.sinceMs) this.#callNow(this.#options.peers);
-    } else if ((claimed.id === own.id || raft.isUnconfirmed) && this.#leadsOlderCopy(sender)) {
+      else if (own.isBootstrapping && sender.sinceMs < own.sinceMs) this.#callNow(this.#options.peers);
+    } else if ((expected.id === own.id || raft.isProvisional) && this.#leadsStaleLog(sender)) {
       this.#giveWay(sender);
-    } else if (own.isHeld && ![...this.#answers.values()].some((answer) => answer !== 'unknown' && answer.id === sender.id)) {
+    } else if (own.isElectionDeferred && ![...this.#answers.values()].some((answer) => answer !== 'unknown' && answer.id === sender.id)) {
       this.#callNow(this.#addresses);
     }
     if (this.#stored?.image?.brokers.get(sender.id) !== undefined) this.#confirmWith(sender);
     if (sender.clusterId === own.clusterId) this.#responders.set(formatAddress(sender), sender);
     // An observer cannot be elected, so it passes its later metadata on.
-    const shares = sender.isHeld && sender.clusterId === own.clusterId && claimed.id === -1 && !own.voters.some(({ id }) => id === own.id);
+    const shares =
+      sender.isElectionDeferred && sender.clusterId === own.clusterId && expected.id === -1 && !own.voters.some(({ id }) => id === own.id);
     const laterMetadata = shares ? await raft.readAfter(logEndOf(sender)) : Buffer.alloc(0);
     return { errorCode: 'NONE', responder: own, laterMetadata };
   }
@@ -150,19 +151,19 @@ export class IdentityCheck {
   }
 
   get #latestImage(): MetadataImage {
-    return (this.#options.parts.raft.isHeld ? this.#stored?.image : undefined) ?? this.#options.image();
+    return (this.#options.parts.raft.isElectionDeferred ? this.#stored?.image : undefined) ?? this.#options.image();
   }
 
   #callAll(): void {
     const { platform, parts, hasJoined } = this.#options;
     const { raft } = parts;
     if (this.#isStopped) return;
-    this.#timer = platform.clock.after(raft.isHeld ? heldIntervalMs : intervalMs, () => this.#callAll());
+    this.#timer = platform.clock.after(raft.isElectionDeferred ? deferredIntervalMs : intervalMs, () => this.#callAll());
     if (!raft.isFormed) return;
     for (const member of this.#findMissingMembers())
       for (const address of this.#findPeersOf(member)) this.#inBackground(this.#claim(address, member));
     if (hasJoined()) this.#rememberPeers();
-    if (!hasJoined() || raft.isFounding || raft.isUnconfirmed)
+    if (!hasJoined() || raft.isBootstrapping || raft.isProvisional)
       for (const address of this.#addresses) this.#inBackground(this.#ask(address));
     this.#decide();
   }
@@ -220,7 +221,9 @@ export class IdentityCheck {
       !this.#warnings.admit(`${member.id}`)
     )
       return;
-    const outcome = yieldsToClaim(other, own, member) ? 'it joins this cluster, or stops' : 'clients that connect to it use that cluster';
+    const outcome = acceptsRejoinRequest(other, own, member)
+      ? 'it joins this cluster, or stops'
+      : 'clients that connect to it use that cluster';
     const fields = { address: formatAddress(address), clusterId: other.clusterId };
     this.#options.parts.log.warn(fields, `a broker of another cluster runs at the address of broker ${member.id}: ${outcome}`);
   }
@@ -241,33 +244,33 @@ export class IdentityCheck {
     this.#answers.set(address, other);
     this.#confirmWith(other);
     const isMember = (id: number) => image().brokers.get(id) !== undefined || parts.raft.voters.some((voter) => voter.id === id);
-    if (other === 'unknown' || !own.isFounding || !isOtherCluster(own, other) || isMember(other.id)) this.#decide();
-    else if (yieldsToLateBroker(own, other, image().topics.size > 0)) this.#giveWay({ ...other, ...address });
+    if (other === 'unknown' || !own.isBootstrapping || !isOtherCluster(own, other) || isMember(other.id)) this.#decide();
+    else if (stepsDownForLateBroker(own, other, image().topics.size > 0)) this.#giveWay({ ...other, ...address });
     else await this.#claim(address, other);
   }
 
   /** Lets the second of two brokers settle whether the only voter leads from an older copy. */
-  #confirmWith(other: Standing | 'unknown'): void {
+  #confirmWith(other: PeerStatus | 'unknown'): void {
     const { raft } = this.#options.parts;
-    if (!raft.isUnconfirmed || !raft.hasCaughtUp || this.#isStopped) return;
+    if (!raft.isProvisional || !raft.hasCaughtUp || this.#isStopped) return;
     if (other !== 'unknown' && (other.id === raft.nodeId || !this.#isWitness(other))) return;
-    if (other !== 'unknown' && this.#leadsOlderCopy(other)) this.#giveWay(other);
+    if (other !== 'unknown' && this.#leadsStaleLog(other)) this.#giveWay(other);
     else raft.confirm();
   }
 
   /** @returns undefined if there is no response, or if the same request is in flight */
   async #call(
     address: Address,
-    claimed: Member,
-  ): Promise<{ own: Standing; other: Standing | 'unknown'; laterMetadata?: Buffer } | undefined> {
-    const key = `${claimed.id} ${formatAddress(address)}`;
+    expected: Member,
+  ): Promise<{ own: PeerStatus; other: PeerStatus | 'unknown'; laterMetadata?: Buffer } | undefined> {
+    const key = `${expected.id} ${formatAddress(address)}`;
     if (this.#calling.has(key)) return undefined;
     this.#calling.add(key);
     try {
       const own = await this.#describeSelf();
       const options = { channel: 'identity', timeoutMs: requestTimeoutMs };
       const answer = await this.#options.parts.client
-        .send({ id: 'anyone', address }, compareClusters, { sender: own, claimed }, options)
+        .send({ id: 'anyone', address }, compareClusters, { sender: own, expected }, options)
         .then(
           ({ errorCode, responder: other, laterMetadata }) => (errorCode === 'NONE' ? { other, laterMetadata } : undefined),
           (error: unknown) => {
@@ -290,23 +293,23 @@ export class IdentityCheck {
   /** Carries out {@link decideStart}. */
   #decide(): void {
     const { platform, parts, hasJoined, image } = this.#options;
-    const { raft, log, logDirectory, claim } = parts;
+    const { raft, log, logDirectory, rejoinRequest } = parts;
     if (this.#isStopped) return;
     if (hasJoined()) {
-      if (raft.isHeld && !this.#isOnlyVoter) raft.release();
+      if (raft.isElectionDeferred && !this.#isOnlyVoter) raft.allowElection();
       return;
     }
-    const metadata = raft.isHeld && this.#isOnlyVoter ? this.#readStoredImage() : image();
+    const metadata = raft.isElectionDeferred && this.#isOnlyVoter ? this.#readStoredImage() : image();
     if (metadata === undefined) return;
     const facts = this.#collectFacts(metadata);
     const decision = decideStart(facts);
     if (decision.action === 'wait') this.#waitReason = decision.reason;
     else if (decision.action === 'leave') this.#leave(decision.address, decision.other);
-    else if (raft.isHeld) {
+    else if (raft.isElectionDeferred) {
       const silent = facts.peers.filter(({ answer }) => answer === undefined).map(({ address }) => formatAddress(address));
       if (silent.length > 0 && this.#isOnlyVoter) log.info({ silent }, 'leading without a response from all peers');
-      if (claim !== undefined) this.#inBackground(removeClaim(platform.disk, logDirectory));
-      raft.release(decision);
+      if (rejoinRequest !== undefined) this.#inBackground(removeRejoinRequest(platform.disk, logDirectory));
+      raft.allowElection(decision);
     }
   }
 
@@ -317,8 +320,8 @@ export class IdentityCheck {
       const answer = this.#answers.get(address);
       if (isSameAddress(address, own) || (typeof answer === 'object' && answer.directoryId === own.directoryId)) return [];
       const age = this.#formerPeers.includes(formatAddress(address)) ? 'former' : 'new';
-      const provesOlderCopy = typeof answer === 'object' && this.#provesOlderCopy(answer);
-      return [{ address, answer, listed: peers.includes(address) ? age : 'no', provesOlderCopy }];
+      const provesStale = typeof answer === 'object' && this.#provesStale(answer);
+      return [{ address, answer, listed: peers.includes(address) ? age : 'no', provesStale }];
     };
     return {
       own,
@@ -328,14 +331,14 @@ export class IdentityCheck {
       brokers: metadata.brokers.all().flatMap(({ id }) => (id === own.id ? [] : [interBrokerAddress(id, metadata)!])),
       retired: readGoals(metadata).retired.size,
       wasRecovered: this.#wasRecovered,
-      claim: parts.claim,
+      rejoinRequest: parts.rejoinRequest,
     };
   }
 
-  #leave(address: Address, other: Standing): void {
-    const { raft, claim } = this.#options.parts;
+  #leave(address: Address, other: PeerStatus): void {
+    const { raft, rejoinRequest } = this.#options.parts;
     // An empty broker has only heard the id of a cluster, whose founders may have given way since.
-    if (claim?.clusterId === other.clusterId || this.#isEmpty) {
+    if (rejoinRequest?.clusterId === other.clusterId || this.#isEmpty) {
       this.#giveWay(other);
       return;
     }
@@ -359,21 +362,22 @@ export class IdentityCheck {
   }
 
   /** Whether a peer has committed metadata that this log lacks, or records of an epoch that this voter has not led. */
-  #provesOlderCopy(peer: Standing): boolean {
+  #provesStale(peer: PeerStatus): boolean {
     const { raft } = this.#options.parts;
-    const hasOtherEpoch = (raft.isHeld || raft.isUnconfirmed) && peer.lastEpoch > this.#epochAtStart && raft.lacks(logEndOf(peer));
+    const hasOtherEpoch =
+      (raft.isElectionDeferred || raft.isProvisional) && peer.lastEpoch > this.#epochAtStart && raft.lacks(logEndOf(peer));
     return this.#isWitness(peer) && (hasOtherEpoch || raft.lacks(peer.committed));
   }
 
   /** Whether this broker leads as the only voter, although another member has later metadata. */
-  #leadsOlderCopy(peer: Standing): boolean {
+  #leadsStaleLog(peer: PeerStatus): boolean {
     const { raft } = this.#options.parts;
     const leads = this.#isOnlyVoter && raft.leader.leaderId === raft.nodeId && raft.hasCaughtUp;
-    return leads && !this.#wasRecovered && this.#provesOlderCopy(peer);
+    return leads && !this.#wasRecovered && this.#provesStale(peer);
   }
 
   /** A retired broker does not count. With another one, it may have elected a leader among the voters that it remembers. */
-  #isWitness({ id, directoryId, clusterId }: Standing): boolean {
+  #isWitness({ id, directoryId, clusterId }: PeerStatus): boolean {
     return clusterId === this.#options.parts.raft.clusterId && !isRetired(this.#latestImage, id, directoryId);
   }
 
@@ -381,28 +385,28 @@ export class IdentityCheck {
     return this.#options.parts.raft.recordedVoters.some(({ awaited }) => awaited);
   }
 
-  #giveWay(other: Standing): void {
+  #giveWay(other: PeerStatus): void {
     if (this.#isStopped) return;
     this.stop();
     void this.#recordClaim(other).then(this.#options.onConflict);
   }
 
   /** @returns the error that ends this run */
-  async #recordClaim({ clusterId, host, port, voters }: Standing): Promise<Error> {
+  async #recordClaim({ clusterId, host, port, voters }: PeerStatus): Promise<Error> {
     const { platform, parts } = this.#options;
     const { logDirectory, raft, endpoints } = parts;
     const own = { host: endpoints[0]!.host, port: endpoints[0]!.port };
     const known = [{ host, port }, ...voters].map(({ host, port }) => [formatAddress({ host, port }), { host, port }] as const);
     const addresses = [...new Map(known).values()].filter((address) => !isSameAddress(address, own));
     const alone = this.#isOnlyVoter && clusterId !== raft.clusterId && { ...own, hasTopics: hasUserTopics(await this.#replayLog()) };
-    const claim = { clusterId: clusterId!, addresses, ...(alone && { alone }) };
+    const rejoinRequest = { clusterId: clusterId!, addresses, ...(alone && { alone }) };
     // A broker that has not served needs no reminder: its next start asks its peers again.
-    const asksAgain = raft.isHeld && this.#isOnlyVoter && hasOwnData(logDirectory, claim);
-    if (!asksAgain) await saveClaim(platform.disk, logDirectory, claim).catch(ignoreError);
-    return claimError(logDirectory, raft.clusterId, claim);
+    const asksAgain = raft.isElectionDeferred && this.#isOnlyVoter && hasOwnData(logDirectory, rejoinRequest);
+    if (!asksAgain) await saveRejoinRequest(platform.disk, logDirectory, rejoinRequest).catch(ignoreError);
+    return rejoinError(logDirectory, raft.clusterId, rejoinRequest);
   }
 
-  async #describeSelf(): Promise<Standing> {
+  async #describeSelf(): Promise<PeerStatus> {
     const { raft, logDirectory } = this.#options.parts;
     const sinceMs = BigInt(await raft.findFirstTimestamp());
     return {
@@ -412,7 +416,7 @@ export class IdentityCheck {
     };
   }
 
-  #describeLog(): Omit<Standing, 'sinceMs' | 'hasRecords'> {
+  #describeLog(): Omit<PeerStatus, 'sinceMs' | 'hasRecords'> {
     const { raft, endpoints } = this.#options.parts;
     const { host, port } = endpoints[0]!;
     return {
@@ -422,8 +426,8 @@ export class IdentityCheck {
       directoryId: raft.directoryId,
       clusterId: raft.clusterId ?? null,
       voters: raft.voters.map(({ id, address }) => ({ id, ...address })),
-      isFounding: raft.isFounding,
-      isHeld: raft.isHeld,
+      isBootstrapping: raft.isBootstrapping,
+      isElectionDeferred: raft.isElectionDeferred,
       logEndOffset: raft.logEndOffset,
       ...raft.position,
     };
@@ -434,7 +438,7 @@ function hasUserTopics(image: MetadataImage): boolean {
   return image.topics.all().some(({ name }) => !isInternalTopic(name));
 }
 
-function logEndOf({ lastEpoch: epoch, logEndOffset: endOffset }: Standing) {
+function logEndOf({ lastEpoch: epoch, logEndOffset: endOffset }: PeerStatus) {
   return { epoch, endOffset };
 }
 
