@@ -169,7 +169,8 @@ export class CarelessRun {
       this.#history.checkClusters();
       checkIsolatedBrokers(hosts);
       hosts.watchControllers();
-      if (cluster.running.some(({ raft }) => raft.isProvisional)) this.workload.counts['runs in which one of two brokers led alone'] = 1;
+      if (cluster.running.some(({ raft }) => raft.candidacy === 'provisional'))
+        this.workload.counts['runs in which one of two brokers led alone'] = 1;
     }
   }
 

@@ -6,7 +6,7 @@ import { type Acknowledged, topicName } from './writer.ts';
 
 /** Brokers that have been running and connected for this long have compared their logs, and called each other. */
 const contactMs = 6000;
-/** What the founders of a cluster promise to wait for a silent address. */
+/** How long new brokers must wait for a silent address before they form a cluster. */
 const foundingWaitMs = 10_000;
 
 /** Checks that an acknowledged offset means one record (C1), and that the brokers of one address list form one cluster (C2). */
@@ -53,7 +53,7 @@ export class OneHistoryChecker {
     const hosts = this.#hosts;
     const { cluster, nowMs } = hosts;
     const ready = cluster.running.filter(({ name }) => hosts.isReady(name));
-    for (const { name, raft } of cluster.running) if (raft.clusterId !== undefined) this.#checkFounding(name, raft.clusterId);
+    for (const { name, raft } of cluster.running) if (raft.clusterId !== undefined) this.#checkBootstrap(name, raft.clusterId);
     this.#watchMetadata();
     const apart = new Map<string, number>();
     for (const one of ready) {
@@ -91,14 +91,14 @@ export class OneHistoryChecker {
     }
   }
 
-  #checkFounding(name: string, clusterId: string): void {
+  #checkBootstrap(name: string, clusterId: string): void {
     const hosts = this.#hosts;
     if (this.#clusterIds.has(clusterId)) return;
     this.#clusterIds.add(clusterId);
-    if (this.#clusterIds.size > 1) this.#note('further clusters founded');
+    if (this.#clusterIds.size > 1) this.#note('further clusters formed');
     const owner = hosts.cluster.peersOf(name).find((peer) => ![undefined, clusterId].includes(hosts.clusterIdOn(peer)));
     if (owner !== undefined && hosts.uptimeMs(name) < foundingWaitMs - 1000 && hosts.cluster.peersOf(name).length > 0)
-      throw new Violation('C2', `${name} has founded a cluster without waiting for ${owner}, which has one`);
+      throw new Violation('C2', `${name} has formed a cluster without waiting for ${owner}, which has one`);
   }
 
   /** Says which disk could have prevented that the leader reuses the offset of a record; undefined if there was none. */

@@ -1,6 +1,6 @@
 import { VoterKeeper } from '#broker/goals/voter-keeper.ts';
 import { BrokerStatus } from '#broker/membership/broker-status.ts';
-import { IdentityCheck } from '#broker/membership/startup/startup.ts';
+import { Startup } from '#broker/membership/startup/startup.ts';
 import { Raft } from '#raft';
 import { defaultRaftConfig } from '#raft/types.ts';
 import { Partition, ReplicaManager } from '#replication';
@@ -14,8 +14,8 @@ import { type Mutant, replaceGetter, replaceMethod, replaceValue } from './mutan
 
 /** Rules that this broker once had, and that only the careless workload shows to be wrong. */
 export const carelessMutants: Readonly<Record<string, Mutant>> = {
-  'founders-do-not-wait': {
-    breaks: 'a majority of new brokers founds a cluster 400 ms after it has met',
+  'bootstrap-does-not-wait': {
+    breaks: 'a majority of new brokers forms a cluster 400 ms after it has met',
     plant: () => replaceValue(defaultRaftConfig, 'formationGraceMs', 400),
   },
   'only-voter-does-not-ask': {
@@ -40,7 +40,7 @@ export const carelessMutants: Readonly<Record<string, Mutant>> = {
     },
   },
   'cold-start-does-not-wait': {
-    breaks: 'a majority with stale data directories elects a controller before the latest voter has started',
+    breaks: 'a majority of stale voters elects a controller before the voter with the latest log has started',
     plant() {
       replaceMethod(
         Raft,
@@ -59,13 +59,13 @@ export const carelessMutants: Readonly<Record<string, Mutant>> = {
     plant: () => replaceMethod(ReplicaManager.prototype, 'handOverAll', () => async () => {}),
   },
   'identity-checked-once': {
-    breaks: 'a broker that has started ignores the claim of another cluster',
+    breaks: 'a broker that has started ignores the rejoin request of another cluster',
     plant() {
       replaceMethod(
-        IdentityCheck.prototype,
+        Startup.prototype,
         'respond',
         (respond) =>
-          function (this: IdentityCheck, request: Parameters<IdentityCheck['respond']>[0]) {
+          function (this: Startup, request: Parameters<Startup['respond']>[0]) {
             return respond.call(this, { ...request, expected: { ...request.expected, id: -1 } });
           },
       );

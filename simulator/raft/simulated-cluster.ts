@@ -37,7 +37,7 @@ export class SimulatedCluster implements SimulatedEnvironment {
   now = 0;
   readonly random: Random;
   readonly invariants = new InvariantChecker();
-  /** The founders wait less than in production, so that most of a short run has a cluster. */
+  /** New brokers wait less than in production, so that most of a short run has a cluster. */
   readonly config = { ...defaultRaftConfig, formationGraceMs: 400 };
   readonly nodes: (SimulatedNode | undefined)[];
   readonly #disks: SimulatedDisk[];

@@ -109,7 +109,7 @@ test('a copy from the time of two brokers leads alone, and stops with its writes
 
   await until(() => hosts.refusals.size > 0);
   await cluster.run({ forMs: 3000 });
-  expect([...hosts.refusals]).toEqual([['broker-1', expect.stringMatching(/is an older copy.*nothing was deleted/)]]);
+  expect([...hosts.refusals]).toEqual([['broker-1', expect.stringMatching(/is stale.*nothing was deleted/)]]);
 });
 
 test('a majority waits for the third voter at a cold start, but not after a failover (C7)', async () => {

@@ -40,7 +40,7 @@ export interface BrokerParts {
   readonly quotas: ClientQuotas;
   readonly problems: ClientProblems;
   readonly identity: Identity;
-  /** The claim that has stopped the last run, if it may have lapsed. */
+  /** The rejoin request that has ended the last run, if it may have expired since. */
   readonly rejoinRequest: RejoinRequest | undefined;
   /** Identifies this run of the broker. */
   readonly incarnationId: string;

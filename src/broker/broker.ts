@@ -306,7 +306,7 @@ export class Broker {
       backup,
       replicaManager,
       deadBrokerDetector: membership.deadBrokerDetector,
-      identityCheck: membership.identityCheck,
+      startup: membership.startup,
       newTopics,
       brokerAuthenticator,
       certificates: options.certificates,

@@ -23,7 +23,7 @@ import type { GroupService, GroupServiceOptions } from './groups/group-service.t
 import type { HealthSource } from './health/health-source.ts';
 import type { AdvertisedCluster } from './membership/advertised-controller.ts';
 import type { DeadBrokerDetector } from './membership/dead-broker-detector.ts';
-import type { IdentityCheck } from './membership/startup/startup.ts';
+import type { Startup } from './membership/startup/startup.ts';
 import type { ClientQuotas } from './quotas/client-quotas.ts';
 import type { Dispatcher } from './requests/dispatcher.ts';
 import type { AdvertisedBrokers } from './requests/leader-hints.ts';
@@ -47,7 +47,7 @@ export interface BrokerServices extends AdvertisedCluster, Pick<GroupServiceOpti
   readonly logDirectory: LogDirectory;
   readonly raft: Raft;
   readonly controller: Pick<ControllerService, 'handle'>;
-  readonly identityCheck: Pick<IdentityCheck, 'respond'>;
+  readonly startup: Pick<Startup, 'respond'>;
   readonly goals: Pick<GoalService, 'runner'>;
   readonly backup: Pick<BackupService, 'participant' | 'monitor' | 'awaitUpload'>;
   readonly replicaManager: ReplicaManager;
@@ -119,7 +119,7 @@ export type FetchDependencies = AdvertisedBrokers &
   >;
 export type GroupDependencies = Uses<'audit' | 'groups' | 'share' | 'topicCreator'>;
 export type LoginDependencies = Uses<'audit' | 'clientLogins' | 'certificates'>;
-export type MembershipDependencies = AdvertisedCluster & Uses<'raft' | 'roles' | 'identityCheck' | 'brokerAuthenticator'>;
+export type MembershipDependencies = AdvertisedCluster & Uses<'raft' | 'roles' | 'startup' | 'brokerAuthenticator'>;
 export type ShareDependencies = AdvertisedBrokers &
   Uses<'random' | 'partitions' | 'groups' | 'share' | 'topicCreator' | 'responses' | 'fetchWaits' | 'hasBrokerSession'>;
 export type TopicDependencies = AdvertisedCluster & Uses<'partitions' | 'deadBrokerDetector' | 'topicCreator'>;

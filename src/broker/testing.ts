@@ -263,7 +263,7 @@ export class TestBroker {
     this.loader.onImage((applied) => this.quotas.apply(applied));
     this.features = createFeatures({
       ...shared,
-      identityCheck: { respond: noResponse },
+      startup: { respond: noResponse },
       random,
       configs,
       roles: rolesOf(new Map(Object.entries(options.properties ?? {}))),

@@ -49,7 +49,7 @@ export class RaftContext {
   initialVotersCommitted: boolean;
   /** Epoch and end offset that a node with a corrupt log must reach before it is allowed to vote (R13). Undefined if the log is intact. */
   repairTarget: EpochEnd | undefined;
-  /** The voter set with which this node has started, until it may lead; see {@link RaftConfig.defersAsOnlyVoter}. */
+  /** The voter set at the start, while the election is deferred; see {@link RaftConfig.defersAsOnlyVoter}. */
   deferringVoters: readonly Voter[] | undefined;
   transitionTo!: StateTransitions;
   current!: RaftState;
@@ -165,7 +165,7 @@ export class RaftContext {
     return this.config.formsCluster && this.clusterId === undefined && this.log.endOffset === 0n;
   }
 
-  /** Whether this node is a voter, but must not start an election yet. It still votes. A leader's later voter set ends this too. */
+  /** Whether this node is a voter, but must not start an election yet. It still votes. A new voter set from a leader ends the wait. */
   get isElectionDeferred(): boolean {
     return this.deferringVoters === this.voters.latest;
   }

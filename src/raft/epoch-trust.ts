@@ -130,7 +130,7 @@ export class EpochTrust {
   /** Whether the unknown voters' turn is running or can start. */
   get #isUnknownVotersTurn(): boolean {
     const { config, isElectionDeferred, now, self, voters } = this.#context;
-    // The only voter elects itself, and no voter change can be committed without it. Only an older copy of its log can miss one.
+    // The only voter elects itself, and no voter change can be committed without it. Only a stale log can lack a change.
     if (voters.latest.length === 1 && isSameReplica(voters.latest[0]!, self) && !isElectionDeferred) return false;
     if (now < this.#unknownTurnEndsAt) return true;
     return now >= Math.max(this.#lastProgressAt, this.#unknownTurnEndsAt) + votersTurnTimeouts * config.electionTimeoutMs;

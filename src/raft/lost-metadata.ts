@@ -10,7 +10,7 @@ const shutdownRecords: readonly MetadataRecordName[] = ['BrokerRegistrationChang
 export function explainLostMetadata(leaderId: number, offset: bigint): string {
   return (
     `The controller, broker ${leaderId}, lacks metadata from offset ${offset} on that this broker knows to be committed. The cluster has two histories, ` +
-    'because a voter was restored from an older copy. Nothing was deleted. To keep the topics and records of this broker, see "Restored voters" in docs/operating/lost-disks.md. ' +
+    'because a voter was restored from a stale copy. Nothing was deleted. To keep the topics and records of this broker, see "Restored voters" in docs/operating/lost-disks.md. ' +
     'To join the running brokers without them, move the data directory away, and start with a new one.'
   );
 }

@@ -490,7 +490,7 @@ test('a broker persists the cluster id before it persists that the cluster is fo
   expect(kept).toEqual(['persistClusterId', 'persistFormation']);
 });
 
-test('a broker that has begun to found a cluster alone finishes that, although it restarts with peers (C7)', () => {
+test('a broker that has begun to form a cluster alone finishes forming it, although it restarts with peers (C7)', () => {
   const node = new TestNode({ batches: [batch(0n, 1, [1])], clusterId: undefined, peers: [2, 3] });
 
   node.step({ type: 'tick' });

@@ -64,7 +64,7 @@ export class RaftNode {
     const context = new RaftContext({ ...options, initialVotersCommitted: founded });
     this.#context = context;
     context.now = now;
-    // A broker saves its peers before it votes. So without that file, it has begun to found a cluster alone, and must finish that.
+    // A broker saves its peers before it votes. Without that file, it was forming a cluster alone, and must finish.
     const isBootstrappingAlone =
       formation === undefined && clusterId === undefined && options.voters.latest.map(({ id }) => id).join() === String(context.self.id);
     context.formation = new ClusterFormation(context, isBootstrappingAlone ? { named: [], founded: false } : formation, now);
@@ -224,7 +224,7 @@ export class RaftNode {
     if (context.now >= this.#state.deadline()) this.#state.tick();
   }
 
-  /** Extends the log of a held voter, as if these batches had arrived late from their leaders. It acknowledges and removes nothing. */
+  /** Appends an observer's batches while the election is deferred, as if they came late from their leaders. Never acknowledges or truncates. */
   #adopt({ after, batches, bytes }: Extract<RaftEvent, { type: 'adopt' }>): void {
     const context = this.#context;
     const { endOffset, lastEpoch } = context.log;

@@ -306,25 +306,23 @@ export class Raft {
     return own.epoch !== epoch || own.endOffset < endOffset;
   }
 
-  /** Whether this node starts no election until {@link allowElection}; see {@link RaftConfig.defersAsOnlyVoter}. */
-  get isElectionDeferred(): boolean {
-    return this.#node.isElectionDeferred;
+  /**
+   * The restriction that start-up puts on this node.
+   * - deferred: it starts no election until {@link allowElection}; see {@link RaftConfig.defersAsOnlyVoter}.
+   * - provisional: it leads as the only voter, but its log may be stale. Until {@link confirmLeadership}, it hides its epoch from nodes
+   *   with later metadata. Those nodes would otherwise follow it, and stop when they had to truncate committed records.
+   */
+  get candidacy(): 'deferred' | 'provisional' | 'unrestricted' {
+    if (this.#node.isElectionDeferred) return 'deferred';
+    return this.#hidesEpoch ? 'provisional' : 'unrestricted';
   }
 
-  allowElection({ isProvisional = false } = {}): void {
+  allowElection({ isProvisional }: { readonly isProvisional: boolean }): void {
     this.#isProvisional = isProvisional;
     this.#dispatch({ type: 'allowElection' });
   }
 
-  /**
-   * Whether the only voter leads, although its log may be an older copy. Until {@link confirm}, it hides its epoch from every node that may
-   * know more. Later voters would otherwise follow it, and stop.
-   */
-  get isProvisional(): boolean {
-    return this.#isProvisional && this.voters.length === 1;
-  }
-
-  confirm(): void {
+  confirmLeadership(): void {
     this.#isProvisional = false;
   }
 
@@ -339,7 +337,7 @@ export class Raft {
     return first?.baseOffset === end.endOffset ? records : Buffer.alloc(0);
   }
 
-  /** Appends the result of an observer's {@link readAfter}, if this node is still held and has no leader. */
+  /** Appends the result of an observer's {@link readAfter}, if the election is still deferred and no leader is known. */
   adopt(after: EpochEnd, bytes: Buffer): void {
     this.#dispatch({ type: 'adopt', after, batches: readBatchInfos(batchesIn(bytes)), bytes });
   }
@@ -354,17 +352,17 @@ export class Raft {
     await deliverLog(this.#log, { loaded: await this.#snapshots.loadLatest() }, listener, { clock: this.#clock, log: this.#logger });
   }
 
-  /** Whether this broker has founded the cluster while an address in `--peers` was silent, and no broker has joined from there since. */
+  /** Whether this broker is a bootstrap voter, and still waits for an address in `--peers` that was silent when the cluster was formed. */
   get isBootstrapping(): boolean {
     return this.#node.formation.addsLateBrokers;
   }
 
-  /** Whether the voters are still those that have founded the cluster. */
+  /** Whether the voters are still the bootstrap voters. */
   get hasInitialVoters(): boolean {
     return this.#node.hasInitialVoters;
   }
 
-  /** The addresses for which this broker waits before it founds a cluster. */
+  /** The addresses for which this broker waits before it forms a cluster. */
   get silentAddresses(): readonly Address[] {
     return this.#node.formation.silentAddresses;
   }
@@ -504,7 +502,7 @@ export class Raft {
    * find the leader by itself.
    */
   announceLeader({ id, directoryId, address }: Voter): void {
-    if (this.#node.leaderState === undefined || this.isProvisional) return;
+    if (this.#node.leaderState === undefined || this.#hidesEpoch) return;
     const leader = { epoch: this.#node.epoch, leaderId: this.nodeId, leaderAddress: this.#self.address };
     const request = { type: 'beginQuorumEpoch', clusterId: this.clusterId ?? null, ...leader, voter: { id, directoryId } } as const;
     this.#peers.send({ id, address }, request, this.#config.requestTimeoutMs).catch(ignoreError);
@@ -520,6 +518,10 @@ export class Raft {
 
   async updateRaftVoter(request: UpdateRaftVoterRequest): Promise<UpdateRaftVoterResponseInput> {
     return served.buildUpdateVoterResponse(await this.#handleRequest(served.readUpdateVoterRequest(request), 'updateVoter'));
+  }
+
+  get #hidesEpoch(): boolean {
+    return this.#isProvisional && this.voters.length === 1;
   }
 
   /** The data directory. */
@@ -541,7 +543,7 @@ export class Raft {
   }
 
   #handleRequest<T extends RaftResponse['type']>(request: RaftRequest, _type: T): Promise<Extract<RaftResponse, { type: T }>> {
-    if (this.#closed || !this.#started || (this.isProvisional && this.#mayKnowMore(request)))
+    if (this.#closed || !this.#started || (this.#hidesEpoch && this.#mayKnowMore(request)))
       return Promise.reject(new KafkaError('BROKER_NOT_AVAILABLE', 'This broker is not part of the metadata quorum.'));
     return this.#requests.open((requestId) => this.#dispatch({ type: 'request', requestId, request }));
   }

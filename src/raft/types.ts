@@ -245,7 +245,7 @@ export type RaftEvent =
   | { readonly type: 'snapshotReady'; readonly snapshot: SnapshotId; readonly voters: readonly Voter[] }
   /** A fetched snapshot was corrupt and has been deleted. */
   | { readonly type: 'snapshotCorrupt'; readonly snapshot: SnapshotId }
-  /** Lets a held voter start elections; see {@link RaftConfig.defersAsOnlyVoter} and {@link RaftConfig.defersAmongVoters}. */
+  /** Ends a deferred election; see {@link RaftConfig.defersAsOnlyVoter} and {@link RaftConfig.defersAmongVoters}. */
   | { readonly type: 'allowElection' }
   /** An observer has these batches after the records that end at `after`. */
   | { readonly type: 'adopt'; readonly after: EpochEnd; readonly batches: readonly BatchInfo[]; readonly bytes: Buffer }
@@ -331,9 +331,9 @@ export interface RaftConfig {
   readonly skippedEpochs: number;
   /** Whether this node can form a new cluster. Otherwise it waits until a peer belongs to a cluster, and joins as an observer. */
   readonly formsCluster: boolean;
-  /** Whether a node that starts as the only voter waits for the event `allowElection`. Its log may be a copy from before other voters joined. */
+  /** Whether a restarted only voter defers its election until `allowElection`. Its log may be a backup from before other voters joined. */
   readonly defersAsOnlyVoter: boolean;
-  /** Whether a node that starts as one of several voters waits too. All logs may be copies, of which the latest must win. */
+  /** Whether one of several voters defers its election too. All logs may be restored from backups, and the latest log must win. */
   readonly defersAmongVoters: boolean;
 }
 

@@ -132,7 +132,7 @@ export class VoterKeeper {
     this.isBlocked = change === undefined && layout.members.some(({ isLeaving }) => isLeaving);
     if (change === undefined) return true;
     const gracePeriod = this.#gracePeriod;
-    // All founders vote at first, which no operator has chosen.
+    // Every broker that formed the cluster starts as a voter, so no operator has chosen this voter set.
     const hasBootstrapVoters = raft.hasInitialVoters && !raft.isBootstrapping && !layout.members.some(({ isPinned }) => isPinned);
     const isUrgent =
       hasBootstrapVoters || readGoals(this.#state.image).retiring.length > 0 || layout.members.some(({ isLeaving }) => isLeaving);

@@ -24,7 +24,7 @@ export interface BrokerStatusOptions {
   image(): MetadataImage;
   /** See BrokerClient.describePeerProblems. */
   describePeerProblems(): string | undefined;
-  /** See IdentityCheck.explainWait. */
+  /** See StartupMachine.explainWait. */
   explainWait(): string | undefined;
   /** See Membership.whenRunning. */
   isRunning(): boolean;
@@ -89,7 +89,7 @@ export class BrokerStatus {
     return lag === undefined ? undefined : { status: 'catching-up', why: lag };
   }
 
-  /** Whether enough new brokers have met to found a cluster, and only wait a little for silent addresses. */
+  /** Whether enough new brokers have met to form a cluster, and only wait a little for silent addresses. */
   get #isAboutToFound(): boolean {
     const { raft, brokerCount } = this.#options;
     const silent = raft.isFormed ? 0 : raft.silentAddresses.length;
@@ -101,7 +101,7 @@ export class BrokerStatus {
     return configs.broker(image(), 'controller.quorum.formation.require.all') ? brokerCount : Math.floor(brokerCount / 2) + 1;
   }
 
-  /** Like {@link whenReady}, for a request. The wait of the founders does not count, because brokers may start at any time. */
+  /** Like {@link whenReady}, for a request. The wait for silent peers during the bootstrap does not count, because brokers may start at any time. */
   async whenReadyForRequest(clock: Clock, timeoutMs: number): Promise<boolean> {
     if (this.isRetired) return false;
     return (await this.whenReady(clock, timeoutMs)) || (this.#isAboutToFound && this.whenReady(clock, formationGraceMs + timeoutMs));

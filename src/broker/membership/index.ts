@@ -7,7 +7,7 @@ import { raftHandlers } from './raft.ts';
 const handleCompareClusters = handler(
   compareClusters,
   { versions: '0', access: 'broker', sender: ({ sender }) => sender.id, beforeFormed: true },
-  (request, _context, { identityCheck }: MembershipDependencies) => identityCheck.respond(request),
+  (request, _context, { startup }: MembershipDependencies) => startup.respond(request),
 );
 
 /** Handlers of the metadata quorum and of the list of brokers. */

@@ -13,7 +13,7 @@ import { DiskReport } from './disk-report.ts';
 import { BrokerLifecycle } from './lifecycle.ts';
 import { ReadinessLogger } from './readiness-logger.ts';
 import { StallDetector } from './stall-detector.ts';
-import { IdentityCheck } from './startup/startup.ts';
+import { Startup } from './startup/startup.ts';
 
 const shutdownTimeoutMs = 3000;
 /** With the controlled shutdown, this stays below the 10 s after which Docker kills a container. */
@@ -32,7 +32,7 @@ export interface MembershipOptions extends Pick<BrokerOptions, 'platform' | 'con
 export class Membership {
   readonly lifecycle: BrokerLifecycle;
   readonly deadBrokerDetector: DeadBrokerDetector;
-  readonly identityCheck: IdentityCheck;
+  readonly startup: Startup;
   readonly status: BrokerStatus;
   readonly #options: MembershipOptions;
   readonly #disk: DiskReport;
@@ -114,12 +114,12 @@ export class Membership {
       addressOf: (brokerId) => interBrokerAddress(brokerId, image()),
       controller,
     });
-    this.identityCheck = new IdentityCheck({
+    this.startup = new Startup({
       platform,
       parts,
       peers: config.peers,
       image,
-      hasJoined: () => (this.#isBroker ? this.lifecycle.brokerEpoch >= 0n : this.#hasCaughtUp),
+      isRegistered: () => (this.#isBroker ? this.lifecycle.brokerEpoch >= 0n : this.#hasCaughtUp),
       hasController: () => this.status.hasController,
       onConflict: (error) => {
         this.#isStopping = true;
@@ -127,7 +127,7 @@ export class Membership {
       },
     });
     this.status = new BrokerStatus({
-      explainWait: () => this.identityCheck.explainWait(),
+      explainWait: () => this.startup.explainWait(),
       nodeId,
       brokerCount: config.peers.length + (rolesOf(config.properties).isController ? 1 : 0),
       raft,
@@ -198,7 +198,7 @@ export class Membership {
     const { log, raft } = this.#options.parts;
     if (this.#isBroker) this.lifecycle.start();
     else this.#pollUntilCaughtUp();
-    this.identityCheck.start();
+    this.startup.start();
     this.#readinessLogger = new ReadinessLogger({
       clock: this.#options.platform.clock,
       log,
@@ -220,7 +220,7 @@ export class Membership {
     this.#isStopping = true;
     this.#readinessLogger?.stop();
     this.#stallDetector.stop();
-    this.identityCheck.stop();
+    this.startup.stop();
     await this.#options.replicaManager.handOverAll(handoverTimeoutMs);
     if (this.#options.parts.raft.leader.leaderId !== -1) await this.lifecycle.requestControlledShutdown(shutdownTimeoutMs);
     this.lifecycle.stop();

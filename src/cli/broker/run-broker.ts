@@ -96,7 +96,7 @@ export async function runBroker(
     const start = () => startBroker(platform, settings, { supervisor, certificates, init, bucket }, handleFatalError);
     const handleFatalError = (error: unknown) => {
       if (!(error instanceof RejoinError)) return reject(asFatalError(error, settings));
-      // The next start joins the cluster that has claimed this broker.
+      // The next start follows the stored rejoin request.
       starting = starting.then((broker) => broker.stop()).then(start);
       serve(starting);
     };
@@ -285,7 +285,7 @@ function errorMessage(error: unknown): string {
 
 /**
  * Tells the health check and the commands of this container about its broker. For a supervised broker, `up` saves the address.
- * @param current returns the latest run, because a broker restarts to join a cluster that has claimed it
+ * @param current returns the latest run, because a broker restarts to follow a rejoin request
  */
 async function reportToContainer(settings: BrokerSettings, current: () => Promise<Broker>, asJson: boolean): Promise<void> {
   const { id, isSupervised } = settings;

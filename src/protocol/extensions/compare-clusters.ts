@@ -12,7 +12,7 @@ const peerStatus = () =>
     /** Wall-clock time of the first record in its metadata log. */
     sinceMs: int64(),
     voters: array(node()),
-    /** Whether it has founded the cluster without all brokers in its `--peers`, and still waits for one. */
+    /** Whether the broker is a bootstrap voter that still waits for a silent address in its `--peers`. */
     isBootstrapping: bool(),
     /** Whether any of its partitions has had a record. For a broker that is its own only voter, an empty topic counts too. */
     hasRecords: bool(),
@@ -35,13 +35,13 @@ export const compareClusters = defineApi({
   listeners: ['broker', 'controller'],
   request: {
     sender: peerStatus(),
-    /** The member of the sender's cluster that should be at this address. The id is -1 if the sender only asks. */
+    /** Makes this a rejoin request: the member that the sender expects at this address. The id is -1 if the sender only wants the status. */
     expected: struct(node()),
   },
   response: {
     errorCode: errorCode(),
     responder: peerStatus(),
-    /** For a held sender: the batches that an observer has after the end of the sender's metadata log. */
+    /** An observer's batches after the end of the sender's metadata log. Only for a sender whose election is deferred. */
     laterMetadata: bytes({ tag: 0 }),
   },
 });

@@ -22,17 +22,17 @@ test.each([
     sender: { voters: [member(2), member(3)] },
     yields: true,
   },
-  { when: 'the claim names another id', expected: { id: 7 }, yields: false },
-  { when: 'the claim names another address', expected: { port: 1 }, yields: false },
+  { when: 'the request names another id', expected: { id: 7 }, yields: false },
+  { when: 'the request names another address', expected: { port: 1 }, yields: false },
   { when: 'its quorum has several voters', own: { voters: [member(1), member(5)] }, yields: false },
   { when: 'its cluster is older', own: { sinceMs: 1n }, sender: { isBootstrapping: true }, yields: false },
   {
-    when: 'it is older, but empty, and founders have waited for it',
+    when: 'it is older, but empty, and bootstrap voters have waited for it',
     own: { sinceMs: 1n, hasRecords: false },
     sender: { isBootstrapping: true },
     yields: true,
   },
-])('a claimed broker gives way ($yields) if $when (C2)', ({ own = {}, sender = {}, expected = {}, yields }) => {
+])('a broker accepts a rejoin request ($yields) if $when (C2)', ({ own = {}, sender = {}, expected = {}, yields }) => {
   expect(acceptsRejoinRequest(peerStatus(1, own), peerStatus(2, { sinceMs: 50n, ...sender }), { ...member(1), ...expected })).toBe(yields);
 });
 
@@ -41,7 +41,7 @@ test.each([
   { late: { sinceMs: 150n }, hasTopics: false, yields: false },
   { late: { sinceMs: 50n, hasRecords: false }, hasTopics: true, yields: false },
   { late: { sinceMs: 50n, hasRecords: false }, hasTopics: false, yields: true },
-])('founders give way only to an older cluster that has more to lose: %o', ({ late, hasTopics, yields }) => {
+])('bootstrap voters step down only for an older cluster that has more to lose: %o', ({ late, hasTopics, yields }) => {
   expect(stepsDownForLateBroker(peerStatus(2, { isBootstrapping: true }), peerStatus(1, late), hasTopics)).toBe(yields);
 });
 
@@ -78,7 +78,7 @@ function outcomeOf(voters: PeerStatus['voters'], changes: Partial<StartFacts>): 
   for (let seconds = 0; seconds < 60; seconds++) {
     const decision = decideStart({ ...facts, waitedMs: seconds * 1000 });
     if (decision.action !== 'wait')
-      return `${'isProvisional' in decision && decision.isProvisional ? 'lead unconfirmed' : decision.action} ${seconds}`;
+      return `${'isProvisional' in decision && decision.isProvisional ? 'lead provisionally' : decision.action} ${seconds}`;
   }
   return 'wait';
 }
@@ -89,15 +89,23 @@ test.each<[string, Partial<StartFacts>, string]>([
   ['both are silent', { peers: [silent(2), silent(3)] }, 'wait'],
   ['both are retired', { peers: [silent(2), silent(3)], retired: 2 }, 'go on 0'],
   ['two others are retired', { peers: [silent(2, 'new'), silent(3, 'new')], retired: 2 }, 'wait'],
-  ['its only peer is silent', { peers: [silent(2)], brokers: [member(2)] }, 'lead unconfirmed 10'],
+  ['its only peer is silent', { peers: [silent(2)], brokers: [member(2)] }, 'lead provisionally 10'],
   ['its log and --peers name different brokers', { peers: [silent(2, 'new')], brokers: [member(3)] }, 'wait'],
   ['its log has a third broker', { peers: [silent(2)], brokers: three.slice(1) }, 'wait'],
   ['a peer has later metadata', { peers: [{ ...up(2), provesStale: true }] }, 'wait'],
   ['its quorum was recovered', { peers: [silent(2), silent(3)], wasRecovered: true }, 'go on 0'],
   ['its peer has another cluster', { peers: [up(2, { clusterId: 'theirs' })] }, 'leave 0'],
-  ['its claimant responds', { rejoinRequest, peers: [{ ...up(2, { clusterId: 'theirs' }), listed: 'no' }] }, 'leave 0'],
-  ['its claimant is gone', { rejoinRequest, peers: [silent(2, 'no')] }, 'go on 10'],
-  ['it has left the claimed address', { rejoinRequest: { ...rejoinRequest, alone: { ...member(7), hasTopics: true } } }, 'go on 0'],
+  [
+    'the cluster of its rejoin request responds',
+    { rejoinRequest, peers: [{ ...up(2, { clusterId: 'theirs' }), listed: 'no' }] },
+    'leave 0',
+  ],
+  ['the cluster of its rejoin request is gone', { rejoinRequest, peers: [silent(2, 'no')] }, 'go on 10'],
+  [
+    'it has left the address of its rejoin request',
+    { rejoinRequest: { ...rejoinRequest, alone: { ...member(7), hasTopics: true } } },
+    'go on 0',
+  ],
 ])('the only voter decides if %s', (_, facts, outcome) => {
   expect(outcomeOf([member(1)], facts)).toBe(outcome);
 });
@@ -111,7 +119,7 @@ test.each<[string, Peer[], seconds: number | undefined, isEmpty?: boolean]>([
   ['its other member is empty too', [theirs(1), theirs(2), theirs(3), up(4, noLog)], 0],
   ['a majority of its voters remains', [theirs(1), up(2), up(3), up(4)], undefined],
   ['its voters are silent', [silent(1), silent(2), silent(3), up(4), theirs(6)], undefined],
-  ['its voters run alone, and may give way', [theirs(1, [member(1)]), theirs(2, [member(2)]), up(4)], undefined],
+  ['its voters run alone, and may step down', [theirs(1, [member(1)]), theirs(2, [member(2)]), up(4)], undefined],
   ['it has records', [theirs(1), theirs(2), theirs(3), up(4)], undefined, false],
 ])('a new broker decides whether to leave the cluster that it has heard of, if %s', (_, peers, seconds, isEmpty = true) => {
   const facts = {

@@ -1,13 +1,13 @@
-/** Decides which of two histories gives way when brokers of one address list disagree. See docs/internals/raft.md, "Identity". */
+/** The decisions of start-up, as functions of facts. See docs/internals/raft.md, "Start-up". */
 
 import { compareLogPositions, type LogPosition } from '#metadata';
 import { type Address, formatAddress, isDnsName, isSameAddress } from '#platform';
 import type { PeerStatus } from '#protocol/extensions/compare-clusters.ts';
 import type { RejoinRequest } from './rejoin-request.ts';
 
-/** How long a voter waits for silent peers, like the founders of a cluster. */
+/** How long a restarted voter waits for silent peers. New brokers wait as long before they form a cluster. */
 const silentPeersGraceMs = 10_000;
-/** Several voters wait less for other brokers, because `--peers` often keeps the addresses of retired ones. */
+/** The wait for peers that are not voters. It is shorter, because `--peers` often still lists retired brokers. */
 const silentObserversGraceMs = 3000;
 /** Limits the wait for a voter that responds, but cannot win its election. */
 const laterVoterGraceMs = 60_000;
@@ -21,8 +21,9 @@ export function isOtherCluster(own: PeerStatus, other: PeerStatus): boolean {
 }
 
 /**
- * Whether a broker accepts the claim of another cluster. Only a broker that is its own only voter does, so a claim cannot stop a quorum.
- * It accepts the claim of an older cluster, or of one with several voters. Founders of a younger cluster can claim it only if it is empty.
+ * Whether a broker leaves its cluster when a member of another cluster asks it to rejoin (C2). Only a broker that is its cluster's only
+ * voter leaves, so the request cannot stop a quorum. An older cluster always wins. A younger cluster wins if it has several voters. If
+ * the younger cluster is still bootstrapping, it wins only against a broker without records.
  * @param expected the member that the sender expects at this address
  */
 export function acceptsRejoinRequest(own: PeerStatus, sender: PeerStatus, expected: Address & { readonly id: number }): boolean {
@@ -31,43 +32,55 @@ export function acceptsRejoinRequest(own: PeerStatus, sender: PeerStatus, expect
 }
 
 /**
- * Whether a founder gives way to the cluster at an address that was silent during the founding. Otherwise it claims that broker. A single
- * broker without records loses less than founders with topics.
+ * Whether a bootstrap voter steps down, because a broker that was silent during the bootstrap has an older cluster. Otherwise the voter
+ * asks the late broker to rejoin. A cluster with topics does not step down for a single broker without records, which has less to lose.
  */
 export function stepsDownForLateBroker(own: PeerStatus, late: PeerStatus, hasTopics: boolean): boolean {
   return late.sinceMs < own.sinceMs && (late.hasRecords || late.voters.length !== 1 || !hasTopics);
 }
 
-/** An address of another broker, and its last response. */
+/** Whether an observer sends its further batches to a voter whose election is deferred. The observer itself cannot be elected. */
+export function sharesLaterMetadata(own: PeerStatus, sender: PeerStatus, expected: { readonly id: number }): boolean {
+  return (
+    sender.isElectionDeferred && sender.clusterId === own.clusterId && expected.id === -1 && !own.voters.some(({ id }) => id === own.id)
+  );
+}
+
+export function logEndOf({ lastEpoch: epoch, logEndOffset: endOffset }: PeerStatus): PeerStatus['committed'] {
+  return { epoch, endOffset };
+}
+
+/** Another broker's address, with the last status that the broker has sent. */
 export interface Peer {
   readonly address: Address;
-  /** Undefined while it is silent. 'unknown' is the response of Apache Kafka. */
+  /** Undefined until the peer responds. 'unknown' if the peer is Apache Kafka. */
   readonly answer: PeerStatus | 'unknown' | undefined;
-  /** Whether the address is in `--peers`, and since when. Only a `former` one was there in the last run that has joined the cluster. */
+  /** Whether `--peers` lists the address. `former` means that the last run which registered had the address too. */
   readonly listed: 'no' | 'new' | 'former';
-  /** Whether its metadata proves that the log of the only voter is an older copy. */
+  /** Whether the peer's metadata proves that the only voter's log is stale. */
   readonly provesStale: boolean;
 }
 
-/** What a broker knows before it has joined its cluster. */
+/** The facts that a broker has before it registers. */
 export interface StartFacts {
   readonly own: Pick<PeerStatus, 'id' | 'host' | 'port' | 'clusterId' | 'voters' | 'isElectionDeferred'> & LogPosition;
-  /** Whether it has neither metadata nor records, so that it has only heard the id of its cluster from a peer. */
+  /** Whether the broker has neither metadata nor records. It then has only a cluster id, learned from a peer. */
   readonly isEmpty: boolean;
   readonly peers: readonly Peer[];
-  /** The time since the start, or since a peer has last told something new. */
+  /** The time since the start, or since the last response that restarted the wait. */
   readonly waitedMs: number;
-  /** The other brokers in the log of the only voter, and the number of those that it has retired. */
+  /** The other brokers that are registered in the metadata log. */
   readonly brokers: readonly Address[];
+  /** The number of retired brokers in the metadata log. */
   readonly retired: number;
-  /** With `quorum recover`, the operator has decided that this log counts. */
+  /** Whether an operator has chosen this log with `quorum recover`. That choice overrides all evidence from peers. */
   readonly wasRecovered: boolean;
   readonly rejoinRequest: RejoinRequest | undefined;
 }
 
 export type StartDecision =
   | { readonly action: 'wait'; readonly reason: string }
-  /** `isProvisional`: an older copy would look the same, so the broker must keep calling its peer. */
+  /** `isProvisional`: the log may be stale, so the broker must keep calling its peer while it leads. */
   | { readonly action: 'go on'; readonly isProvisional?: boolean }
   /** The data directory does not belong to the cluster of this peer. */
   | { readonly action: 'leave'; readonly address: Address; readonly other: PeerStatus };
@@ -83,41 +96,41 @@ export function decideStart(facts: StartFacts): StartDecision {
   return decision.action === 'wait' ? (findOtherCluster(facts) ?? decision) : decision;
 }
 
-/** A claim holds while its cluster responds, and this broker keeps its address. */
+/** Follows a stored rejoin request, unless this broker has a new address, or the requesting cluster stays silent. */
 function checkRejoinRequest({ own, rejoinRequest, peers, waitedMs }: StartFacts): StartDecision | undefined {
   if (rejoinRequest?.alone === undefined || !isSameAddress(rejoinRequest.alone, own)) return undefined;
   for (const { address, answer: other } of peers)
     if (typeof other === 'object' && other.clusterId === rejoinRequest.clusterId) return { action: 'leave', address, other };
   if (waitedMs >= silentPeersGraceMs) return undefined;
-  const reason = `cluster ${rejoinRequest.clusterId} has claimed this address. This broker starts if that cluster is silent for ${silentPeersGraceMs / 1000} s`;
+  const reason = `cluster ${rejoinRequest.clusterId} expects one of its members at this address. This broker starts if that cluster is silent for ${silentPeersGraceMs / 1000} s`;
   return { action: 'wait', reason };
 }
 
-/** The log of the only voter may be a copy from before other voters joined. */
+/** Decides whether the only voter may lead. Its log may be a backup from before other voters joined. */
 function decideAlone(facts: StartFacts): StartDecision {
   const { own, brokers, waitedMs } = facts;
   if (facts.wasRecovered) return goOn;
   const peers = facts.peers.filter(({ listed }) => listed !== 'no');
   const later = peers.find(({ provesStale }) => provesStale)?.answer;
   if (typeof later === 'object') {
-    const reason = `the data directory is an older copy: broker ${later.id} has later metadata, so this broker waits for a controller. If none can be elected, see "quorum recover --help"`;
+    const reason = `the data directory is stale: broker ${later.id} has later metadata, so this broker waits for a controller. If none can be elected, see "quorum recover --help"`;
     return { action: 'wait', reason };
   }
   const silent = peers.filter((peer) => peer.answer === undefined || isUnrelated(own, peer));
   const retired = Math.min(facts.retired, silent.filter(({ listed }) => listed === 'former').length);
   const [missing, others] = [silent.length - retired, peers.length - retired];
   const isPeer = (broker: Address) => silent.some(({ address, listed }) => listed === 'former' || isSameAddress(address, broker));
-  // A second broker never gets a vote.
+  // A cluster of two brokers has only one voter, so its other broker cannot have elected a leader.
   const hasTwoBrokers = others === 1 && brokers.length <= 1 && brokers.every(isPeer);
   const isLimited = hasTwoBrokers || 2 * missing <= others;
   if (missing === 0) return goOn;
   if (isLimited && waitedMs >= silentPeersGraceMs) return { ...goOn, isProvisional: hasTwoBrokers };
   const wait = `waits ${isLimited ? `up to ${silentPeersGraceMs / 1000} s ` : ''}for ${silent.map(({ address }) => formatAddress(address)).join(', ')}`;
-  const reason = `this broker is the only voter, and ${wait} to confirm that its data directory is no older copy. If a broker is gone for good, remove it from --peers`;
+  const reason = `this broker is the only voter, and ${wait} to confirm that its data directory is not stale. If a broker is gone for good, remove it from --peers`;
   return { action: 'wait', reason };
 }
 
-/** All brokers may start from copies of different ages. Then a majority of older ones must not outvote the latest. */
+/** Decides whether one of several voters may start elections. After a restore from backups, stale voters must not outvote the latest log. */
 function decideColdStart({ own, peers, waitedMs }: StartFacts): StartDecision {
   if (waitedMs >= silentPeersGraceMs || peers.some(({ answer }) => answer === 'unknown')) return goOn;
   const answers = peers.flatMap(({ answer }) => (typeof answer === 'object' ? [answer] : []));
@@ -128,7 +141,7 @@ function decideColdStart({ own, peers, waitedMs }: StartFacts): StartDecision {
     reason: `the cluster has no controller: a majority of its voters must be up, and waits up to ${silentPeersGraceMs / 1000} s for ${what}`,
   });
   if (later !== undefined) return waitFor(`broker ${later.id}, which has later metadata`);
-  // That voter has kept running, or has done the waiting. So a failover never waits.
+  // Do not wait if another voter has kept running, or has finished its own wait. So a failover is never delayed.
   if (voters.some(({ isElectionDeferred }) => !isElectionDeferred)) return goOn;
   const lacksVoter = own.voters.some(({ id }) => id !== own.id && !answers.some((answer) => answer.id === id));
   const lacksPeer = waitedMs < silentObserversGraceMs && peers.some(({ answer, listed }) => answer === undefined && listed !== 'no');
@@ -144,18 +157,18 @@ function isFellowVoter(own: StartFacts['own'], { id, clusterId, voters }: PeerSt
   return clusterId === own.clusterId && voters.some((voter) => voter.id === id);
 }
 
-/** Finds out that all addresses in `--peers` belong to another cluster. */
+/** Decides to leave if all addresses in `--peers` belong to another cluster. */
 function findOtherCluster({ own, peers }: StartFacts): StartDecision | undefined {
   const listed = peers.filter(({ listed }) => listed !== 'no');
-  // DNS may be at fault instead of `--peers`, if the metadata log has a voter with this name.
+  // Ignore the response from a voter's DNS name, because a stale DNS entry may lead to another cluster.
   const mayBeStale = ({ address }: Peer) => isDnsName(address.host) && own.voters.some((voter) => isSameAddress(voter, address));
   if (listed.length === 0 || !listed.every((peer) => isUnrelated(own, peer) && !mayBeStale(peer))) return undefined;
   return { action: 'leave', address: listed[0]!.address, other: listed[0]!.answer as PeerStatus };
 }
 
 /**
- * A new broker joins the cluster of the first peer that responds. That peer may be left over from a cluster whose voters were replaced.
- * Only several voters count as a replacement, because a single one may still give way to a rejoinRequest.
+ * Decides whether an empty broker leaves a cluster whose voters were replaced. A new broker joins the cluster of the first peer that
+ * responds, and that peer may be a leftover. The new cluster must have several voters, because a single voter may still step down.
  */
 function leaveDeadCluster({ own, isEmpty, peers, waitedMs }: StartFacts): StartDecision | undefined {
   const listed = peers.filter(({ listed }) => listed !== 'no');
@@ -167,20 +180,20 @@ function leaveDeadCluster({ own, isEmpty, peers, waitedMs }: StartFacts): StartD
   return peer && { action: 'leave', address: peer.address, other: peer.answer as PeerStatus };
 }
 
-/** The voters of a broker that belong to other clusters now. Undefined if the remaining ones are a majority. */
+/** Returns the ids of this cluster's voters that now run in other clusters. Undefined if the remaining voters are a majority. */
 function findReplacedVoters(own: Pick<PeerStatus, 'clusterId' | 'voters'>, others: readonly PeerStatus[]): number[] | undefined {
   const foreign = others.filter(({ clusterId }) => clusterId !== null && clusterId !== own.clusterId);
   const ids = own.voters.map(({ id }) => id).filter((id) => foreign.some((other) => other.id === id));
   return ids.length > 0 && 2 * ids.length >= own.voters.length ? ids : undefined;
 }
 
-/** Whether an address has another cluster. Founders do not count, because they give way to this broker or claim it. */
+/** Whether a peer belongs to another cluster for good. A bootstrapping peer does not: it will step down, or ask this broker to rejoin. */
 function isUnrelated(own: StartFacts['own'], { answer }: Peer): boolean {
   return typeof answer === 'object' && answer.clusterId !== null && answer.clusterId !== own.clusterId && !answer.isBootstrapping;
 }
 
 /**
- * Says why a broker will find no controller without an operator, and what to do. Undefined if nothing shows that.
+ * Explains why a broker can get no controller until an operator acts, and what to do. Undefined without evidence of that.
  * @param others the brokers that respond
  * @param lacks whether the log of this broker lacks records up to this end
  */
@@ -197,7 +210,7 @@ export function explainConflict(
   if (foreign !== undefined)
     return `the cluster has no controller: another cluster runs in place of its voters (${foreign.join(', ')}). Check --peers and DNS. To join that cluster, ${rejoin}`;
   const older = voters.filter((voter) => voter.clusterId === own.clusterId && voter.logEndOffset > 0n && voter.lastEpoch < own.lastEpoch);
-  // In one history, a majority has each committed epoch, and a log has all that was committed before its last epoch.
+  // Look for a fork. Without a fork, a majority has each committed epoch, and each log has all records committed before its last epoch.
   const forgetful = new Set(older.filter(({ lastEpoch }) => lastEpoch < own.committed.epoch).map(({ id }) => id));
   const leadsAlone = (voter: PeerStatus) => !voter.isElectionDeferred && isOnlyVoter(voter);
   const fork = older.find(
@@ -205,6 +218,6 @@ export function explainConflict(
   );
   return (
     fork &&
-    `this broker has no controller: voter ${fork.id} runs from an older copy, so the cluster has two histories. To join that voter, ${rejoin}. To keep the history of this broker, see "Restored voters" in docs/operating/lost-disks.md`
+    `this broker has no controller: voter ${fork.id} runs from a stale data directory, so the cluster has two histories. To join that voter, ${rejoin}. To keep the history of this broker, see "Restored voters" in docs/operating/lost-disks.md`
   );
 }

@@ -1,0 +1,385 @@
+import assert from 'node:assert/strict';
+import { isInternalTopic, isRetired, type MetadataImage, readGoals } from '#metadata';
+import { type Address, formatAddress, isSameAddress } from '#platform';
+import type { PeerStatus } from '#protocol/extensions/compare-clusters.ts';
+import { ClusterMismatchError, type Raft } from '#raft';
+import { interBrokerAddress } from '../../replicas/replication-peers.ts';
+import { type DataDirectory, hasOwnData, hasRecords, type RejoinRequest, rejoinError } from './rejoin-request.ts';
+import {
+  acceptsRejoinRequest,
+  decideStart,
+  explainConflict,
+  extendsWait,
+  isOnlyVoter,
+  isOtherCluster,
+  logEndOf,
+  type Peer,
+  type StartFacts,
+  stepsDownForLateBroker,
+} from './rules.ts';
+import type { Call, Member, PeerResponse, StartupEffect, StartupEvent, StartupState } from './states.ts';
+
+const tickMs = 1000;
+/** A cluster has no controller while its elections are deferred, so its voters call more often. */
+const deferredTickMs = 100;
+
+/** A read-only view of the broker. It reads only memory. */
+export interface LocalBroker {
+  readonly raft: Pick<
+    Raft,
+    'nodeId' | 'directoryId' | 'clusterId' | 'voters' | 'recordedVoters' | 'candidacy' | 'isBootstrapping' | 'state' | 'leader'
+  > &
+    Pick<Raft, 'hasCaughtUp' | 'logEndOffset' | 'position' | 'lacks'>;
+  readonly address: Address;
+  readonly logDirectory: DataDirectory;
+  /** The addresses in `--peers`. */
+  readonly peers: readonly Address[];
+  /** The request that has ended the last run, if it may have expired since. */
+  readonly rejoinRequest: RejoinRequest | undefined;
+  image(): MetadataImage;
+  /** Whether the broker has registered in this run. A node that is only a controller must have caught up instead. */
+  isRegistered(): boolean;
+  hasController(): boolean;
+}
+
+/**
+ * The core of start-up: decides which history survives when the brokers of one address list disagree (C1, C2, C7). It runs as long as the
+ * broker, because a peer with another history may return at any time. rules.ts has the single decisions.
+ */
+export class StartupMachine {
+  readonly #broker: LocalBroker;
+  readonly #raft: LocalBroker['raft'];
+  /** `--peers`, the other voters at the start, and the brokers of a stored rejoin request. */
+  readonly #addresses: readonly Address[];
+  /** The only voter has led all epochs up to this one. After a power failure, its log may lack the last epoch. */
+  readonly #epochAtStart: number;
+  /** The last status from each of {@link #addresses}. A failed call keeps the entry. */
+  readonly #answers = new Map<Address, PeerResponse['status']>();
+  /** The brokers that have responded to the latest call, or have called since, by address. */
+  readonly #responders = new Map<string, PeerStatus>();
+  #state: StartupState = { name: 'joining' };
+  /** `--peers` of the last run in which the broker registered. Only these addresses can belong to retired brokers. */
+  #formerPeers: readonly string[];
+  /** The image of the whole log, which the only voter needs before it may lead. `image` is missing during the replay. */
+  #replay: { readonly logEndOffset: bigint; readonly image?: MetadataImage } | undefined;
+  #startedAt = 0;
+  #lastNewAnswerAt = 0;
+  #now = 0;
+  #effects: StartupEffect[] = [];
+
+  constructor(broker: LocalBroker, formerPeers: readonly string[]) {
+    const { raft, rejoinRequest, peers } = broker;
+    this.#broker = broker;
+    this.#raft = raft;
+    this.#formerPeers = formerPeers;
+    this.#epochAtStart = raft.leader.leaderEpoch;
+    const voters = raft.candidacy === 'deferred' ? raft.voters.filter(({ id }) => id !== raft.nodeId).map(({ address }) => address) : [];
+    const requesters = rejoinRequest?.alone && isSameAddress(rejoinRequest.alone, broker.address) ? rejoinRequest.addresses : [];
+    this.#addresses = [...peers, ...[...voters, ...requesters].filter((one) => !peers.some((peer) => isSameAddress(peer, one)))];
+  }
+
+  /** The current state. Until the broker leaves, the state follows Raft and the registration, because a leader can change both. */
+  get state(): StartupState {
+    const state = this.#state;
+    if (state.name === 'steppingDown' || state.name === 'stopped') return state;
+    if (this.#raft.candidacy === 'deferred') return state.name === 'electionDeferred' ? state : { name: 'electionDeferred' };
+    return { name: this.#raft.candidacy === 'provisional' ? 'provisional' : this.#progress };
+  }
+
+  /** Handles one event. Carry out the effects in order. @param now monotonic time in milliseconds */
+  step(event: StartupEvent, now: number): StartupEffect[] {
+    this.#now = now;
+    this.#effects = [];
+    this.#state = event.type === 'stop' && this.#state.name !== 'steppingDown' ? { name: 'stopped' } : this.state;
+    assert(!this.#is('provisional') || this.#raft.voters.length === 1, 'a provisional leader has further voters');
+    if (event.type === 'start') this.#startedAt = this.#lastNewAnswerAt = now;
+    if (event.type === 'start' || event.type === 'tick') this.#tick();
+    else if (event.type === 'request') this.#handleRequest(event.own, event.sender, event.expected);
+    else if (event.type === 'response') this.#handleResponse(event.own, event.call, event.response);
+    else if (event.type === 'replayed') this.#handleReplay(event.logEndOffset, event.image);
+    return this.#effects;
+  }
+
+  /** Explains why this broker has no controller. Undefined if the responses of its peers show no reason. */
+  explainWait(): string | undefined {
+    const { state } = this;
+    const conflict = explainConflict(this.#describeLog(), [...this.#responders.values()], (end) => this.#raft.lacks(end));
+    return conflict ?? (state.name === 'electionDeferred' ? state.reason : undefined);
+  }
+
+  /** @param sinceMs wall-clock time of the first record in the metadata log */
+  describeSelf(sinceMs: bigint): PeerStatus {
+    const hasTopics = this.#isOnlyVoter && hasUserTopics(this.#latestImage);
+    return { ...this.#describeLog(), sinceMs, hasRecords: hasRecords(this.#broker.logDirectory) || hasTopics };
+  }
+
+  // Events
+
+  #tick(): void {
+    if (this.#is('steppingDown', 'stopped')) return;
+    this.#effects.push({ type: 'scheduleTick', delayMs: this.#is('electionDeferred') ? deferredTickMs : tickMs });
+    if (this.#raft.clusterId === undefined) return;
+    for (const expected of this.#findMissingMembers())
+      for (const address of this.#findPeersOf(expected)) this.#effects.push({ type: 'call', call: { address, expected } });
+    if (this.#progress !== 'joining') this.#rememberPeers();
+    if (this.#progress !== 'member' || this.#is('provisional')) this.#ask(this.#addresses);
+    this.#decide();
+  }
+
+  #handleRequest(own: PeerStatus, sender: PeerStatus, expected: Member): void {
+    const isNew = ![...this.#answers.values()].some((answer) => answer !== 'unknown' && answer.id === sender.id);
+    if (isOtherCluster(own, sender)) {
+      if (acceptsRejoinRequest(own, sender, expected)) this.#stepDown(sender);
+      // The sender may be the broker that the bootstrap voters have waited for. Only a call to its address in `--peers` proves that.
+      else if (own.isBootstrapping && sender.sinceMs < own.sinceMs) this.#ask(this.#broker.peers, { skipsBackoff: true });
+    } else if ((expected.id === own.id || this.#is('provisional')) && this.#leadsStaleLog(sender)) this.#stepDown(sender);
+    else if (own.isElectionDeferred && isNew) this.#ask(this.#addresses, { skipsBackoff: true });
+    if (this.#replay?.image?.brokers.get(sender.id) !== undefined) this.#confirmWith(sender);
+    if (sender.clusterId === own.clusterId) this.#responders.set(formatAddress(sender), sender);
+  }
+
+  #handleResponse(own: PeerStatus, { address, expected }: Call, response: PeerResponse | undefined): void {
+    const peer = response?.status === 'unknown' ? undefined : response?.status;
+    this.#responders.delete(formatAddress(address));
+    if (peer !== undefined) this.#responders.set(formatAddress(address), peer);
+    if (peer?.clusterId === own.clusterId) this.#effects.push({ type: 'noteReplica', replica: peer });
+    if (response === undefined) return;
+    if (expected !== undefined) {
+      if (peer?.id === expected.id && isOtherCluster(own, peer)) this.#warnOfOtherCluster(own, peer, address, expected);
+    } else if (peer !== undefined && response.laterMetadata?.length && this.#isMember(peer) && this.#raft.state === 'unattached') {
+      this.#effects.push({ type: 'log', fields: { from: peer.id }, message: 'copying later metadata from a broker that is no voter' });
+      this.#effects.push({ type: 'adopt', own, batches: response.laterMetadata });
+      this.#lastNewAnswerAt = this.#now;
+      this.#answers.delete(address);
+    } else this.#handleAnswer(own, address, response.status);
+  }
+
+  #handleAnswer(own: PeerStatus, address: Address, peer: PeerResponse['status']): void {
+    const isNew = !this.#answers.has(address) || (peer !== 'unknown' && extendsWait(own, peer, this.#now - this.#startedAt));
+    if (isNew) this.#lastNewAnswerAt = this.#now;
+    this.#answers.set(address, peer);
+    this.#confirmWith(peer);
+    const image = this.#broker.image();
+    const isKnown = (id: number) => image.brokers.get(id) !== undefined || this.#raft.voters.some((voter) => voter.id === id);
+    if (peer === 'unknown' || !own.isBootstrapping || !isOtherCluster(own, peer) || isKnown(peer.id)) this.#decide();
+    else if (stepsDownForLateBroker(own, peer, image.topics.size > 0)) this.#stepDown({ ...peer, ...address });
+    else this.#effects.push({ type: 'call', call: { address, expected: peer } });
+  }
+
+  #handleReplay(logEndOffset: bigint, image: MetadataImage): void {
+    const state = this.#state;
+    if (this.#replay?.logEndOffset === logEndOffset) this.#replay = { logEndOffset, image };
+    if (state.name !== 'steppingDown') this.#decide();
+    else if (state.logEndOffset === logEndOffset) this.#rejoin(state.peer, { ...this.#broker.address, hasTopics: hasUserTopics(image) });
+  }
+
+  // Transitions
+
+  /** electionDeferred → joining or provisional; electionDeferred or joining → steppingDown or stopped. */
+  #decide(): void {
+    if (this.#is('steppingDown', 'stopped')) return;
+    const isDeferred = this.#is('electionDeferred');
+    if (this.#progress !== 'joining') {
+      // The registration proves that a controller exists. The only voter still waits, until that controller sends the later voter set.
+      if (isDeferred && !this.#isOnlyVoter) this.#effects.push({ type: 'allowElection', isProvisional: false });
+      return;
+    }
+    const image = isDeferred && this.#isOnlyVoter ? this.#replayLog() : this.#broker.image();
+    if (image === undefined) return;
+    const facts = this.#collectFacts(image);
+    const decision = decideStart(facts);
+    assert(isDeferred || decision.action !== 'wait', 'start-up waits, although elections are allowed');
+    if (decision.action === 'wait') this.#state = { name: 'electionDeferred', reason: decision.reason };
+    else if (decision.action === 'leave') this.#leave(decision.address, decision.other);
+    else if (isDeferred) this.#allowElection(facts.peers, decision.isProvisional ?? false);
+  }
+
+  #allowElection(peers: readonly Peer[], isProvisional: boolean): void {
+    assert(!isProvisional || this.#isOnlyVoter, 'one of several voters leads provisionally');
+    const silent = peers.filter(({ answer }) => answer === undefined).map(({ address }) => formatAddress(address));
+    if (silent.length > 0 && this.#isOnlyVoter)
+      this.#effects.push({ type: 'log', fields: { silent }, message: 'leading without a response from all peers' });
+    if (this.#broker.rejoinRequest !== undefined) this.#effects.push({ type: 'removeRejoinRequest' });
+    this.#effects.push({ type: 'allowElection', isProvisional });
+  }
+
+  /** provisional → member or stopped: the status of the second broker shows whether the leader's log is stale. */
+  #confirmWith(peer: PeerResponse['status']): void {
+    if (!this.#is('provisional') || !this.#raft.hasCaughtUp) return;
+    if (peer !== 'unknown' && (peer.id === this.#raft.nodeId || !this.#isMember(peer))) return;
+    if (peer !== 'unknown' && this.#leadsStaleLog(peer)) this.#stepDown(peer);
+    else this.#effects.push({ type: 'confirmLeadership' });
+  }
+
+  #leave(address: Address, peer: PeerStatus): void {
+    // An empty broker has only heard the id of a cluster, and the bootstrap voters of that cluster may have stepped down since.
+    if (this.#broker.rejoinRequest?.clusterId === peer.clusterId || this.#isEmpty) this.#stepDown(peer);
+    else
+      this.#fail(
+        new ClusterMismatchError(
+          `The data directory belongs to cluster ${this.#raft.clusterId}, but ${formatAddress(address)} belongs to cluster ${peer.clusterId}. ` +
+            'Correct --peers or --data. To join that cluster, move the data directory away, and start with a new one.',
+        ),
+      );
+  }
+
+  /** Any state → steppingDown or stopped: the history of `peer` wins. */
+  #stepDown(peer: PeerStatus): void {
+    const { clusterId, logEndOffset } = this.#raft;
+    if (this.#is('steppingDown', 'stopped')) return;
+    if (this.#isOnlyVoter && peer.clusterId !== clusterId) {
+      this.#state = { name: 'steppingDown', peer, logEndOffset };
+      this.#effects.push({ type: 'replayLog', logEndOffset });
+    } else this.#rejoin(peer);
+  }
+
+  #rejoin({ clusterId, host, port, voters }: PeerStatus, alone?: RejoinRequest['alone']): void {
+    const { address: own, logDirectory } = this.#broker;
+    const known = [{ host, port }, ...voters].map(({ host, port }) => [formatAddress({ host, port }), { host, port }] as const);
+    const addresses = [...new Map(known).values()].filter((address) => !isSameAddress(address, own));
+    const request = { clusterId: clusterId!, addresses, ...(alone && { alone }) };
+    // Store nothing for an only voter that has not served yet, because its next start asks its peers again.
+    const asksAgain = this.#raft.candidacy === 'deferred' && this.#isOnlyVoter && hasOwnData(logDirectory, request);
+    this.#fail(rejoinError(logDirectory, this.#raft.clusterId, request), asksAgain ? undefined : request);
+  }
+
+  #fail(error: Error, rejoinRequest?: RejoinRequest): void {
+    assert(!this.#is('stopped'), 'start-up fails twice');
+    this.#state = { name: 'stopped' };
+    this.#effects.push({ type: 'fail', error, rejoinRequest });
+  }
+
+  // Other effects
+
+  #ask(addresses: readonly Address[], { skipsBackoff = false } = {}): void {
+    for (const address of addresses) this.#effects.push({ type: 'call', call: { address }, skipsBackoff });
+  }
+
+  #rememberPeers(): void {
+    const addresses = this.#broker.peers.map(formatAddress);
+    if (addresses.join() === this.#formerPeers.join()) return;
+    this.#formerPeers = addresses;
+    this.#effects.push({ type: 'savePeers', addresses });
+  }
+
+  /** Returns the image of the whole log, or undefined until its replay has ended. */
+  #replayLog(): MetadataImage | undefined {
+    const { logEndOffset } = this.#raft;
+    if (this.#replay === undefined || (this.#replay.image !== undefined && this.#replay.logEndOffset !== logEndOffset)) {
+      this.#replay = { logEndOffset };
+      this.#effects.push({ type: 'replayLog', logEndOffset });
+    }
+    return this.#replay.image;
+  }
+
+  #warnOfOtherCluster(own: PeerStatus, peer: PeerStatus, address: Address, expected: Member): void {
+    const accepts = acceptsRejoinRequest(peer, own, expected);
+    const outcome = accepts ? 'it joins this cluster, or stops' : 'clients that connect to it use that cluster';
+    const message = `a broker of another cluster runs at the address of broker ${peer.id}: ${outcome}`;
+    this.#effects.push({
+      type: 'warn',
+      key: `${peer.id}`,
+      fields: { address: formatAddress(address), clusterId: peer.clusterId },
+      message,
+    });
+  }
+
+  // Facts
+
+  #is(...names: StartupState['name'][]): boolean {
+    return names.includes(this.#state.name);
+  }
+
+  /** The state of this broker once Raft lets it lead without restriction. */
+  get #progress(): 'joining' | 'bootstrapping' | 'member' {
+    if (!this.#broker.isRegistered()) return 'joining';
+    return this.#raft.isBootstrapping ? 'bootstrapping' : 'member';
+  }
+
+  get #latestImage(): MetadataImage {
+    return (this.#raft.candidacy === 'deferred' ? this.#replay?.image : undefined) ?? this.#broker.image();
+  }
+
+  get #isEmpty(): boolean {
+    return this.#raft.logEndOffset === 0n && !hasRecords(this.#broker.logDirectory);
+  }
+
+  get #isOnlyVoter(): boolean {
+    return isOnlyVoter({ id: this.#raft.nodeId, voters: this.#raft.voters });
+  }
+
+  get #wasRecovered(): boolean {
+    return this.#raft.recordedVoters.some(({ awaited }) => awaited);
+  }
+
+  /** The fenced brokers. Without a controller, no broker gets fenced, so all brokers and voters count. */
+  #findMissingMembers(): Member[] {
+    const [image, hasController, raft] = [this.#broker.image(), this.#broker.hasController(), this.#raft];
+    if (isRetired(image, raft.nodeId, raft.directoryId)) return [];
+    const brokers = image.brokers
+      .all()
+      .filter(({ fenced }) => fenced || !hasController)
+      .map(({ id }) => ({ id, ...interBrokerAddress(id, image)! }));
+    const voters = hasController ? [] : raft.voters.map(({ id, address }) => ({ id, ...address }));
+    return [...brokers, ...voters].filter(({ id }) => id !== raft.nodeId);
+  }
+
+  /**
+   * The addresses in `--peers` that may lead to a member. Never call its address in the metadata: the cluster may have moved to other ports,
+   * and another cluster may run on the old ports.
+   */
+  #findPeersOf(member: Member): readonly Address[] {
+    const same = this.#broker.peers.filter((address) => isSameAddress(address, member));
+    return same.length > 0 ? same : this.#broker.peers;
+  }
+
+  /** Whether a peer has committed metadata that this log lacks, or records of an epoch that this voter has not led. */
+  #provesStale(peer: PeerStatus): boolean {
+    const raft = this.#raft;
+    const hasOtherEpoch = this.#is('electionDeferred', 'provisional') && peer.lastEpoch > this.#epochAtStart && raft.lacks(logEndOf(peer));
+    return this.#isMember(peer) && (hasOtherEpoch || raft.lacks(peer.committed));
+  }
+
+  /** Whether this broker leads as the only voter, although another member has later metadata. */
+  #leadsStaleLog(peer: PeerStatus): boolean {
+    const { leader, nodeId, hasCaughtUp } = this.#raft;
+    return this.#isOnlyVoter && leader.leaderId === nodeId && hasCaughtUp && !this.#wasRecovered && this.#provesStale(peer);
+  }
+
+  /** Whether a peer's log counts as evidence. Ignore retired brokers: two of them can elect a leader from an outdated voter set. */
+  #isMember({ id, directoryId, clusterId }: PeerStatus): boolean {
+    return clusterId === this.#raft.clusterId && !isRetired(this.#latestImage, id, directoryId);
+  }
+
+  #collectFacts(image: MetadataImage): StartFacts {
+    const own = this.#describeLog();
+    const describe = (address: Address): Peer[] => {
+      const answer = this.#answers.get(address);
+      if (isSameAddress(address, own) || (typeof answer === 'object' && answer.directoryId === own.directoryId)) return [];
+      const age = this.#formerPeers.includes(formatAddress(address)) ? 'former' : 'new';
+      const provesStale = typeof answer === 'object' && this.#provesStale(answer);
+      return [{ address, answer, listed: this.#broker.peers.includes(address) ? age : 'no', provesStale }];
+    };
+    return {
+      own,
+      isEmpty: this.#isEmpty,
+      peers: this.#addresses.flatMap(describe),
+      waitedMs: this.#now - this.#lastNewAnswerAt,
+      brokers: image.brokers.all().flatMap(({ id }) => (id === own.id ? [] : [interBrokerAddress(id, image)!])),
+      retired: readGoals(image).retired.size,
+      wasRecovered: this.#wasRecovered,
+      rejoinRequest: this.#broker.rejoinRequest,
+    };
+  }
+
+  #describeLog(): Omit<PeerStatus, 'sinceMs' | 'hasRecords'> {
+    const { nodeId: id, directoryId, clusterId = null, isBootstrapping, candidacy, logEndOffset, position } = this.#raft;
+    const voters = this.#raft.voters.map(({ id, address }) => ({ id, ...address }));
+    const log = { clusterId, voters, isBootstrapping, isElectionDeferred: candidacy === 'deferred', logEndOffset, ...position };
+    return { id, ...this.#broker.address, directoryId, ...log };
+  }
+}
+
+function hasUserTopics(image: MetadataImage): boolean {
+  return image.topics.all().some(({ name }) => !isInternalTopic(name));
+}
