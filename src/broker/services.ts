@@ -17,7 +17,7 @@ import type { ClientMetrics } from './client-metrics/client-metrics.ts';
 import type { Coordinators } from './coordination/coordinators.ts';
 import type { FetchPositions } from './fetch/fetch-positions.ts';
 import type { FetchSessions } from './fetch/fetch-sessions.ts';
-import type { FetchWaits } from './fetch/fetch-waits.ts';
+import type { FetchWaits } from './fetch/test-overrides.ts';
 import type { GoalService } from './goals/goal-runner.ts';
 import type { GroupService, GroupServiceOptions } from './groups/group-service.ts';
 import type { HealthSource } from './health/health-source.ts';

@@ -2,9 +2,9 @@ import type { BrokerServices } from '../services.ts';
 import { handleFetch } from './fetch.ts';
 import { FetchPositions } from './fetch-positions.ts';
 import { FetchSessions } from './fetch-sessions.ts';
-import { FetchWaits } from './fetch-waits.ts';
 import { handleListOffsets } from './list-offsets.ts';
 import { handleOffsetForLeaderEpoch } from './offset-for-leader-epoch.ts';
+import { FetchWaits } from './test-overrides.ts';
 
 /** Handlers that read records and offsets. */
 export const fetchHandlers = [handleFetch, handleListOffsets, handleOffsetForLeaderEpoch];
