@@ -17,7 +17,7 @@ import type { ClientMetrics } from './client-metrics/client-metrics.ts';
 import type { Coordinators } from './coordination/coordinators.ts';
 import type { FetchPositions } from './fetch/fetch-positions.ts';
 import type { FetchSessions } from './fetch/fetch-sessions.ts';
-import type { FetchWaits } from './fetch/test-overrides.ts';
+import type { FirstOffsetOf, TestOverrides } from './fetch/test-overrides.ts';
 import type { GoalService } from './goals/goal-runner.ts';
 import type { GroupService, GroupServiceOptions } from './groups/group-service.ts';
 import type { HealthSource } from './health/health-source.ts';
@@ -72,8 +72,7 @@ export interface BrokerServices extends AdvertisedCluster, Pick<GroupServiceOpti
   readonly dispatcher: () => Dispatcher;
   /** Sends requests with the rights of this broker. */
   readonly client: () => Cluster;
-  /** See `BrokerOptions.firstOffsetOf`. */
-  readonly firstOffsetOf?: ((topicId: string, partition: number) => bigint) | undefined;
+  readonly firstOffsetOf?: FirstOffsetOf | undefined;
   /** Replaces the memory limit of all groups and transactions in tests. */
   readonly stateMemory?: StateMemory;
   /** Replaces the schemas of the registry in tests. */
@@ -97,7 +96,7 @@ interface AllServices extends BrokerServices {
   readonly topicCreator: TopicCreator;
   readonly fetchSessions: FetchSessions;
   readonly fetchPositions: FetchPositions;
-  readonly fetchWaits: FetchWaits;
+  readonly testOverrides: TestOverrides;
   readonly clientMetrics: ClientMetrics;
 }
 
@@ -106,22 +105,12 @@ export type Uses<Name extends keyof AllServices> = Pick<AllServices, Name | 'nod
 
 export type AdminDependencies = Uses<'controller' | 'partitions' | 'localLogs' | 'logDirectory' | 'quotas' | 'deadBrokerDetector'>;
 export type FetchDependencies = AdvertisedBrokers &
-  Uses<
-    | 'raft'
-    | 'partitions'
-    | 'fetchSessions'
-    | 'fetchPositions'
-    | 'fetchWaits'
-    | 'firstOffsetOf'
-    | 'replicationThrottle'
-    | 'quotas'
-    | 'responses'
-  >;
+  Uses<'raft' | 'partitions' | 'fetchSessions' | 'fetchPositions' | 'testOverrides' | 'replicationThrottle' | 'quotas' | 'responses'>;
 export type GroupDependencies = Uses<'audit' | 'groups' | 'share' | 'topicCreator'>;
 export type LoginDependencies = Uses<'audit' | 'clientLogins' | 'certificates'>;
 export type MembershipDependencies = AdvertisedCluster & Uses<'raft' | 'roles' | 'startup' | 'brokerAuthenticator'>;
 export type ShareDependencies = AdvertisedBrokers &
-  Uses<'random' | 'partitions' | 'groups' | 'share' | 'topicCreator' | 'responses' | 'fetchWaits' | 'hasBrokerSession'>;
+  Uses<'random' | 'partitions' | 'groups' | 'share' | 'topicCreator' | 'responses' | 'testOverrides' | 'hasBrokerSession'>;
 export type TopicDependencies = AdvertisedCluster & Uses<'partitions' | 'deadBrokerDetector' | 'topicCreator'>;
 export type TransactionDependencies = Uses<
   'audit' | 'partitions' | 'coordinators' | 'groups' | 'transactions' | 'transactionVerifier' | 'producerIds' | 'topicCreator'

@@ -101,7 +101,7 @@ async function readUntilDue(
   const { caller } = context;
   const { clock, image } = dependencies;
   const startedAt = clock.monotonic();
-  let deadline = startedAt + dependencies.fetchWaits.waitMsOf(request, caller);
+  let deadline = startedAt + dependencies.testOverrides.waitMsOf(request, caller);
   const { acls } = image();
   const rejected = reader.type === 'follower' ? await updateFollowerProgress(reader, plan, context, dependencies) : [];
   for (;;) {
@@ -128,7 +128,7 @@ async function readUntilDue(
         const sender = { clientId: caller.clientId, maxWaitMs: request.maxWaitMs };
         dependencies.fetchPositions.record(caller.connection, sender, reading.reads, (id) => image().topics.byId(id)?.name ?? '');
       }
-      if (reading.bytes > 0) dependencies.fetchWaits.noteRecords(caller);
+      if (reading.bytes > 0) dependencies.testOverrides.noteRecords(caller);
       return buildResponse(plan, reading.reads, context, dependencies);
     }
     const holdsRecords = reading.bytes > 0;
@@ -443,10 +443,8 @@ async function readPartition(
     if (preferredReadReplica !== undefined) return result({ ...responseWithoutRecords(requested, partition), preferredReadReplica });
     if (reader.type === 'follower' && isThrottled(partition, reader.replicaId, dependencies))
       return { ...result(responseWithoutRecords(requested, partition)), isThrottled: true };
-    const firstOffset = reader.type === 'consumer' ? dependencies.firstOffsetOf?.(found.topicId, requested.partition) : undefined;
-    const isBeforeFirst = firstOffset !== undefined && requested.fetchOffset >= 0n && requested.fetchOffset < firstOffset;
     const options = {
-      fetchOffset: isBeforeFirst ? firstOffset : requested.fetchOffset,
+      fetchOffset: reader.type === 'consumer' ? dependencies.testOverrides.fetchOffsetOf(found.topicId, requested) : requested.fetchOffset,
       maxBytes: Math.max(0, Math.min(requested.maxBytes, maxBytes)),
       minBytes,
       atLeastOne: isFirst,

@@ -4,12 +4,12 @@ import { FetchPositions } from './fetch-positions.ts';
 import { FetchSessions } from './fetch-sessions.ts';
 import { handleListOffsets } from './list-offsets.ts';
 import { handleOffsetForLeaderEpoch } from './offset-for-leader-epoch.ts';
-import { FetchWaits } from './test-overrides.ts';
+import { TestOverrides } from './test-overrides.ts';
 
 /** Handlers that read records and offsets. */
 export const fetchHandlers = [handleFetch, handleListOffsets, handleOffsetForLeaderEpoch];
 
-export function createFetch({ clock, configs, random, settings }: BrokerServices) {
+export function createFetch({ clock, configs, random, settings, firstOffsetOf }: BrokerServices) {
   const fetchSessions = new FetchSessions({
     random: random.fork('fetch-sessions'),
     now: () => clock.monotonic(),
@@ -19,6 +19,6 @@ export function createFetch({ clock, configs, random, settings }: BrokerServices
   return {
     fetchSessions,
     fetchPositions: new FetchPositions(clock),
-    fetchWaits: new FetchWaits(clock, configs.staticBroker('test.timing.enable')),
+    testOverrides: new TestOverrides(clock, configs.staticBroker('test.timing.enable'), firstOffsetOf),
   };
 }

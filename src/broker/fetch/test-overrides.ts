@@ -1,25 +1,38 @@
 import { type Clock, getOrInsert } from '#platform';
 import type { Caller } from '../requests/caller.ts';
+import type { RequestedPartition } from './cached-partitions.ts';
 
 const minWaitMs = 10;
 /** The default wait of most clients, so an idle test cluster has no more fetches than another cluster. */
 const maxWaitMs = 500;
 
-/**
- * How long a consumer's fetch waits for records. With `test.timing.enable`, an empty fetch ends early, because many clients finish it before
- * they stop or rejoin their group. The wait is a quarter of the time for which the connection has had no records.
- */
-export class FetchWaits {
+/** See `BrokerOptions.firstOffsetOf`. */
+export type FirstOffsetOf = (topicId: string, partition: number) => bigint;
+
+/** All changes that a test cluster makes to fetches. In other clusters, the methods return what the client has requested. */
+export class TestOverrides {
   readonly #clock: Clock;
   /** Undefined without `test.timing.enable`. */
   readonly #quietSince: WeakMap<object, number> | undefined;
+  readonly #firstOffsetOf: FirstOffsetOf | undefined;
 
-  constructor(clock: Clock, hasTestTiming: boolean) {
+  constructor(clock: Clock, hasTestTiming: boolean, firstOffsetOf: FirstOffsetOf | undefined) {
     this.#clock = clock;
     this.#quietSince = hasTestTiming ? new WeakMap() : undefined;
+    this.#firstOffsetOf = firstOffsetOf;
   }
 
-  /** A client that asks for more than one byte wants its records in batches, and keeps its wait. So do brokers and HTTP clients. */
+  /** The offset at which a consumer reads. It skips the records that a reset of the test cluster has deleted. */
+  fetchOffsetOf(topicId: string, { partition, fetchOffset }: RequestedPartition): bigint {
+    const firstOffset = this.#firstOffsetOf?.(topicId, partition);
+    return firstOffset !== undefined && fetchOffset >= 0n && fetchOffset < firstOffset ? firstOffset : fetchOffset;
+  }
+
+  /**
+   * How long a fetch waits for records. With `test.timing.enable`, an empty fetch ends early, because many clients finish it before they
+   * stop or rejoin their group. The wait is a quarter of the time for which the connection has had no records.
+   * A client that asks for more than one byte wants its records in batches, and keeps its wait. So do brokers and HTTP clients.
+   */
   waitMsOf(request: { readonly maxWaitMs: number; readonly minBytes: number }, { connection, brokerId }: Caller): number {
     if (this.#quietSince === undefined || request.minBytes > 1 || connection === undefined || brokerId !== undefined)
       return request.maxWaitMs;

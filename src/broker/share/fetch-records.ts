@@ -72,7 +72,7 @@ export async function fetchUntilDue(
   const { clock, hasBrokerSession, responses, share, configs, image } = dependencies;
   const { caller } = context;
   const startedAt = clock.monotonic();
-  let deadline = startedAt + dependencies.fetchWaits.waitMsOf(request, caller);
+  let deadline = startedAt + dependencies.testOverrides.waitMsOf(request, caller);
   const awaitBucket = () => {
     deadline = startedAt + configs.broker(image(), 'remote.fetch.max.wait.ms');
   };
@@ -104,7 +104,7 @@ export async function fetchUntilDue(
           if (fetched === 'downloading') awaitBucket();
           if (fetched === 'downloading' || fetched.acquired.length === 0) continue;
           Object.assign(resultOf(target), fetched, { error: undefined });
-          dependencies.fetchWaits.noteRecords(caller);
+          dependencies.testOverrides.noteRecords(caller);
           isDue = true;
           limits.maxBytes -= fetched.records.length;
           for (const { firstOffset, lastOffset } of fetched.acquired) limits.maxRecords -= Number(lastOffset - firstOffset) + 1;
