@@ -7,7 +7,7 @@ export type { LocalLogs } from './local-logs.ts';
 export type { LocalPartitions } from './local-partitions.ts';
 export { type AppendResult, HandoverError, Partition } from './partition.ts';
 export type { CopySources } from './range-repairs.ts';
-export type { IsolationLevel, ReadOptions, ReadResult } from './read-log.ts';
+export type { ReadOptions, ReadResult } from './read-log.ts';
 export type { FetcherSettings } from './replica-fetcher.ts';
 export { ReplicaManager, type ReplicationPeers } from './replica-manager.ts';
 export type { ReplicationThrottle, ThrottleSettings } from './replication-throttle.ts';

@@ -1,0 +1,139 @@
+import { asKafkaError, KafkaError } from '#protocol';
+import { findDivergingEpoch, type Partition } from '#replication';
+import type { Context } from '../requests/handler.ts';
+import type { FetchDependencies } from '../services.ts';
+import type { CachedPartition, FetchedPartition, RequestedPartition } from './cached-partitions.ts';
+import { findCompactionGapEnd } from './compaction-gap.ts';
+import {
+  type FetchReader,
+  findPartition,
+  isIncomplete,
+  type PartitionRead,
+  partitionErrorResponse,
+  type ReadLimits,
+  readOptionsOf,
+  responseWithoutRecords,
+  responseWithRecords,
+  topicNameOf,
+} from './fetch-reader.ts';
+import type { FetchContext, PartitionResult } from './fetch-sessions.ts';
+
+/** Reads for a follower: up to the log end offset. */
+export class FollowerReader implements FetchReader {
+  readonly quotas = undefined;
+  /**
+   * A follower never waits for memory, because producers with acks=all wait for the follower. The memory stays limited, because a follower
+   * sends only one fetch at a time.
+   */
+  readonly reservesMemory = false;
+  readonly #replicaId: number;
+  readonly #context: Context;
+  readonly #dependencies: FetchDependencies;
+
+  constructor(replicaId: number, context: Context, dependencies: FetchDependencies) {
+    this.#replicaId = replicaId;
+    this.#context = context;
+    this.#dependencies = dependencies;
+  }
+
+  /**
+   * Stores the fetch offsets of the follower, which can advance the high watermark. {@link read} returns the errors to the follower.
+   * @returns the partitions with an error. The next fetch must store their offsets, because the error may be gone before they are read.
+   */
+  async updateProgress({ session, targets }: FetchContext, brokerEpoch: bigint): Promise<CachedPartition[]> {
+    const { scheduler } = this.#dependencies.clock;
+    const rejected: CachedPartition[] = [];
+    for (const target of targets.changedPartitions) {
+      // While this loop was paused, the follower's next fetch may have removed the partition from the fetch session.
+      if (!targets.has(target)) continue;
+      const { requested } = target;
+      const { currentLeaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset, highWatermark, commonEndOffset } = requested;
+      const progress = {
+        replicaId: this.#replicaId,
+        brokerEpoch,
+        session,
+        currentLeaderEpoch,
+        fetchOffset,
+        lastFetchedEpoch,
+        logStartOffset,
+        highWatermark,
+        commonEndOffset,
+      };
+      try {
+        findPartition(requested, this.#context, this.#dependencies, 'leader').handleFollowerFetch(progress);
+      } catch (error) {
+        asKafkaError(error);
+        rejected.push(target);
+      }
+      const pause = scheduler.pause();
+      if (pause !== undefined) await pause;
+    }
+    return rejected;
+  }
+
+  async read(target: CachedPartition, limits: ReadLimits): Promise<PartitionRead> {
+    const { requested } = target;
+    let partition: Partition | undefined;
+    try {
+      const replica = (partition = findPartition(requested, this.#context, this.#dependencies, 'leader'));
+      partition.checkFollower(this.#replicaId);
+      if (partition.tier?.isMovedFor(requested.fetchOffset, requested.lastFetchedEpoch))
+        throw new KafkaError('OFFSET_MOVED_TO_TIERED_STORAGE');
+      // Register the callback before reading, so that no append is missed.
+      target.watch((changed) => replica.changes.watchAppends(changed));
+
+      const divergingEpoch = findDivergingEpoch(partition, requested.lastFetchedEpoch, requested.fetchOffset);
+      // Do not read if the logs have diverged, because the fetch offset may be beyond the end of this log.
+      if (divergingEpoch !== undefined) {
+        const compactionGapEnd = (await findCompactionGapEnd(divergingEpoch.endOffset, partition)) ?? -1n;
+        return this.#resultOf(requested, partition, { ...responseWithoutRecords(requested, partition), divergingEpoch, compactionGapEnd });
+      }
+      if (this.#isThrottled(partition))
+        return { ...this.#resultOf(requested, partition, responseWithoutRecords(requested, partition)), hasNewOffsets: false };
+
+      const read = await partition.read(readOptionsOf(requested.fetchOffset, 'all', limits, this.#context));
+      // The leader may have changed while the read waited for the disk.
+      partition.checkLeader(requested.currentLeaderEpoch);
+      const found = responseWithRecords(requested, read);
+      if (read.download !== undefined) return this.#resultOf(requested, partition, found);
+      const purgedTombstones = findPurgedTombstones(requested.fetchOffset, partition);
+      return this.#resultOf(requested, partition, purgedTombstones === undefined ? found : { ...found, purgedTombstones }, read.isLimited);
+    } catch (error) {
+      return this.#resultOf(requested, partition, partitionErrorResponse(requested, error, partition, this.#context, this.#dependencies));
+    }
+  }
+
+  countResponse(reads: ReadonlyMap<CachedPartition, PartitionResult>): void {
+    const { image, partitions, replicationThrottle } = this.#dependencies;
+    for (const [{ requested }, { found }] of reads) {
+      const topic = topicNameOf(requested, image());
+      const traffic = partitions.traffic.get(topic);
+      if (traffic === undefined) continue;
+      const bytes = found.records?.length ?? 0;
+      traffic.replicationBytesOut += bytes;
+      replicationThrottle.count({ topic, index: requested.partition }, bytes);
+    }
+  }
+
+  /** Whether the replication quota (KIP-73) is exhausted for this follower. In-sync followers are never throttled. */
+  #isThrottled(partition: Partition): boolean {
+    const { replicationThrottle } = this.#dependencies;
+    return replicationThrottle.delayMs > 0 && replicationThrottle.includes(partition) && !partition.leader?.isr.includes(this.#replicaId);
+  }
+
+  #resultOf(requested: RequestedPartition, partition: Partition | undefined, found: FetchedPartition, isLimited = false): PartitionRead {
+    const { highWatermark, logStartOffset = -1n } = found;
+    return {
+      found: partition?.log.isStartGuessed ? { ...found, isLogStartGuessed: true } : found,
+      isLimited,
+      mustReadAgain: isIncomplete(found, isLimited) || !partition?.leader?.isr.includes(this.#replicaId),
+      hasNewOffsets: highWatermark > requested.highWatermark || logStartOffset > requested.logStartOffset,
+    };
+  }
+}
+
+/** Tells a follower that compaction has removed tombstones above its fetch offset. */
+function findPurgedTombstones(fetchOffset: bigint, { log }: Partition): FetchedPartition['purgedTombstones'] {
+  const sequence = log.purgedTombstones.latestPurgeAbove(fetchOffset);
+  return sequence === 0 ? undefined : { endOffset: log.purgedTombstones.endOffset, sequence };
+}
