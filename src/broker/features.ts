@@ -1,3 +1,4 @@
+import type { MetadataDelta, MetadataImage } from '#metadata';
 import { activityHandlers } from './activity/index.ts';
 import { adminHandlers } from './admin/index.ts';
 import { backupHandlers } from './bucket/index.ts';
@@ -42,7 +43,7 @@ export type Features = ReturnType<typeof createFeatures>;
 
 /**
  * Builds the features of a broker, and binds their handlers. Call it before the broker applies metadata, because the coordinators must
- * learn which partitions of their internal topics this broker leads. The features get each metadata image in the order of their creation.
+ * learn which partitions of their internal topics this broker leads.
  */
 export function createFeatures(services: BrokerServices) {
   const coordination = createCoordination(services);
@@ -78,6 +79,12 @@ export function createFeatures(services: BrokerServices) {
     ...parts,
     /** Handlers of all supported APIs, sorted by API key. */
     handlers,
+    /** Passes a new metadata image to the features that follow it. */
+    apply(image: MetadataImage, delta: MetadataDelta): void {
+      groups.apply(image, delta);
+      share.coordinator.apply(image, delta);
+      schemas.apply();
+    },
     /** Expires committed offsets and transactions now, instead of at their next scheduled time. */
     expireNow(): void {
       groups.runtime.notifyAll((coordinator, scope) => coordinator.offsets.expireNow(scope));

@@ -2,7 +2,7 @@
 
 import type { Cluster } from '#client';
 import type { StateMemory, TransactionService } from '#coordinators';
-import type { ControllerService, EffectiveConfigs, MetadataLoader } from '#metadata';
+import type { ControllerService, EffectiveConfigs } from '#metadata';
 import type { Clock, Logger, Random } from '#platform';
 import type { Raft } from '#raft';
 import type { LocalLogs, LocalPartitions, ReplicaManager, ReplicationThrottle } from '#replication';
@@ -43,7 +43,6 @@ export interface BrokerServices extends AdvertisedCluster, Pick<GroupServiceOpti
   readonly configs: EffectiveConfigs;
   readonly roles: Roles;
   readonly settings: StartupSettings;
-  readonly loader: Pick<MetadataLoader, 'onImage'>;
   readonly logDirectory: LogDirectory;
   readonly raft: Raft;
   readonly controller: Pick<ControllerService, 'handle'>;

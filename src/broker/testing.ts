@@ -254,13 +254,17 @@ export class TestBroker {
     const clientLogins = createClientLogins(
       this.platform,
       { log: silentLogger, configs, servers: [{ listener: plaintextListener }, { listener: loginListener }] },
-      { audit, problems, brokers, brokerLogins: new Map(), catchUpGate: this.catchUpGate, loader: this.loader },
+      { audit, problems, brokers, brokerLogins: new Map(), catchUpGate: this.catchUpGate, image },
     );
     const shared = { clock, log, audit, clientLogins, authorizer: this.authorizer, quotas: this.quotas };
     let nextBlock = 0n;
     this.groupHistories = new GroupHistories(clock);
-    this.loader.onImage((applied, delta) => this.replicaManager.apply(applied, delta));
-    this.loader.onImage((applied) => this.quotas.apply(applied));
+    this.loader.onImage((applied, delta) => {
+      clientLogins.applyCredentials(applied.scramCredentials);
+      this.quotas.apply(applied);
+      this.replicaManager.apply(applied, delta);
+      this.features.apply(applied, delta);
+    });
     this.features = createFeatures({
       ...shared,
       startup: { respond: noResponse },
@@ -273,7 +277,6 @@ export class TestBroker {
       clusterId: () => ('clusterId' in options ? options.clusterId : clusterId),
       controllerId: () => this.controllerId,
       addressOf: (id) => this.addressOf(id),
-      loader: this.loader,
       logDirectory,
       raft: { voters: [], ...options.raft } as unknown as Raft,
       controller: { handle: (...request) => this.controller.handle(...request) },

@@ -36,8 +36,6 @@ export const groupHandlers = [
   handleSyncGroup,
 ];
 
-export function createGroups({ random, loader, onRebalance }: BrokerServices, coordination: Coordination): GroupService {
-  const groups = new GroupService({ ...coordination, random: random.fork('groups'), onRebalance });
-  loader.onImage((image, delta) => groups.apply(image, delta));
-  return groups;
+export function createGroups({ random, onRebalance }: BrokerServices, coordination: Coordination): GroupService {
+  return new GroupService({ ...coordination, random: random.fork('groups'), onRebalance });
 }

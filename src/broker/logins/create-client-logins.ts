@@ -1,4 +1,4 @@
-import type { EffectiveConfigs, MetadataLoader } from '#metadata';
+import type { EffectiveConfigs, MetadataImage } from '#metadata';
 import type { Logger, Platform } from '#platform';
 import { KafkaError } from '#protocol';
 import { type AuditLog, type BrokerAuthenticator, type BrokerLogin, ClientLogins, LoginPolicy, readSaslSettings } from '#security';
@@ -15,7 +15,7 @@ interface Services {
   readonly catchUpGate: CatchUpGate;
   /** Opens when the broker has applied its init file and the users in its variables. */
   readonly initGate?: CatchUpGate | undefined;
-  readonly loader: Pick<MetadataLoader, 'image' | 'onImage'>;
+  readonly image: () => MetadataImage;
 }
 
 /**
@@ -25,17 +25,17 @@ interface Services {
 export function createClientLogins(
   { clock, disk, settingsDisk = disk, random }: Pick<Platform, 'clock' | 'disk' | 'settingsDisk' | 'random'>,
   { log, configs, servers }: { log: Logger; configs: EffectiveConfigs; servers: readonly { readonly listener: ListenerSecurity }[] },
-  { audit, problems, brokers, brokerLogins, catchUpGate, initGate, loader }: Services,
+  { audit, problems, brokers, brokerLogins, catchUpGate, initGate, image }: Services,
 ): ClientLogins {
   const common = { clock, disk: settingsDisk, log, random: random.fork('logins') };
   // A broker that has not read the users yet must not reject their passwords.
   const credentials = async () => {
     if (!catchUpGate.isOpen && !(await catchUpGate.pass(undefined)))
       throw new KafkaError('BROKER_NOT_AVAILABLE', 'this broker has not read the users from the metadata log yet');
-    const awaitsFirstUsers = () => initGate?.isOpen === false && loader.image.scramCredentials.users().length === 0;
+    const awaitsFirstUsers = () => initGate?.isOpen === false && image().scramCredentials.users().length === 0;
     if (awaitsFirstUsers()) await initGate?.pass(undefined);
     if (awaitsFirstUsers()) throw new KafkaError('BROKER_NOT_AVAILABLE', 'this broker has not created the first users yet');
-    return loader.image.scramCredentials;
+    return image().scramCredentials;
   };
   const listeners = servers.flatMap(({ listener }) => {
     if (!usesSasl(listener)) return [];
@@ -54,7 +54,5 @@ export function createClientLogins(
         problems.addRefusal({ host }, `failed to log in over HTTP${user === undefined ? '' : ` as ${user}`}: ${reason}`);
     },
   };
-  const logins = new ClientLogins({ clock, audit: failures, brokers, listeners: new Map(listeners) });
-  loader.onImage((image) => logins.applyCredentials(image.scramCredentials));
-  return logins;
+  return new ClientLogins({ clock, audit: failures, brokers, listeners: new Map(listeners) });
 }

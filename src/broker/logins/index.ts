@@ -1,4 +1,4 @@
-import type { MetadataLoader } from '#metadata';
+import type { MetadataImage } from '#metadata';
 import type { Authorizer, BrokerAuthenticator, ClientLogins } from '#security';
 import type { BrokerOptions } from '../broker-options.ts';
 import type { BrokerParts } from '../broker-parts.ts';
@@ -20,19 +20,20 @@ export const loginHandlers = [
   ...saslHandlers,
 ];
 
+interface LoginParts {
+  readonly image: () => MetadataImage;
+  readonly catchUpGate: CatchUpGate;
+  readonly initGate: CatchUpGate | undefined;
+  readonly status: BrokerStatus;
+}
+
 /** Builds the parts that authenticate other brokers and clients, and authorize their requests. @throws KafkaError INVALID_CONFIG */
 export function createLogins(
   options: BrokerOptions,
   parts: BrokerParts,
-  {
-    loader,
-    catchUpGate,
-    initGate,
-    status,
-  }: { loader: MetadataLoader; catchUpGate: CatchUpGate; initGate: CatchUpGate | undefined; status: BrokerStatus },
+  { image, catchUpGate, initGate, status }: LoginParts,
 ): { authorizer: Authorizer; brokerAuthenticator: BrokerAuthenticator; clientLogins: ClientLogins } {
   const { log, audit, configs, servers, problems, credentials } = parts;
-  const image = () => loader.image;
   const authorizer = createAuthorizer(configs, audit, image);
   const brokerAuthenticator = createBrokerAuthenticator(
     { ...options, audit, image, authorizer, catchUpGate, hasController: () => status.hasController },
@@ -41,7 +42,7 @@ export function createLogins(
   const clientLogins = createClientLogins(
     options.platform,
     { configs, servers, log: log.child({ part: 'security' }) },
-    { audit, problems, brokers: brokerAuthenticator, brokerLogins: credentials.logins, catchUpGate, initGate, loader },
+    { audit, problems, brokers: brokerAuthenticator, brokerLogins: credentials.logins, catchUpGate, initGate, image },
   );
   return { authorizer, brokerAuthenticator, clientLogins };
 }

@@ -20,8 +20,8 @@ export const shareHandlers = [
 ];
 
 export function createShareGroups(services: BrokerServices, coordination: Coordination, groups: GroupService): ShareGroups {
-  const { client, authorizer, memory, loader } = services;
-  const share = new ShareGroups({
+  const { client, authorizer, memory } = services;
+  return new ShareGroups({
     ...coordination,
     groups,
     partitions: services.replicaManager.partitions,
@@ -30,6 +30,4 @@ export function createShareGroups(services: BrokerServices, coordination: Coordi
     decompression: memory.decompression,
     authorizer,
   });
-  loader.onImage((image, delta) => share.coordinator.apply(image, delta));
-  return share;
 }

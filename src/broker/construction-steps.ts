@@ -1,0 +1,263 @@
+/** The steps of the constructor of `Broker`, in order. Each step gets the parts that exist so far, and returns them with its own. */
+
+import { ControllerService, MetadataLoader } from '#metadata';
+import { awaitTopics } from '#protocol/extensions/await-topics.ts';
+import { EventLog } from './activity/event-log.ts';
+import { GroupHistories } from './activity/group-histories.ts';
+import { type Activity, createActivity } from './activity/index.ts';
+import type { BrokerOptions } from './broker-options.ts';
+import type { BrokerParts } from './broker-parts.ts';
+import type { BackupService } from './bucket/backup-service.ts';
+import { createBackup } from './bucket/index.ts';
+import { sendTieredStart } from './bucket/tiering.ts';
+import { createFeatures, type Features } from './features.ts';
+import { GoalService } from './goals/goal-runner.ts';
+import { ClusterHealth } from './health/cluster-health.ts';
+import { LocalHealth } from './health/local-health.ts';
+import { createHttpBackend } from './http-backend.ts';
+import { ClientAddresses } from './listeners/client-addresses.ts';
+import { findListenersOnlyForBrokers } from './listeners/listeners.ts';
+import { createLogins } from './logins/index.ts';
+import type { AdvertisedCluster } from './membership/advertised-controller.ts';
+import { Membership } from './membership/membership.ts';
+import { SafeToStop } from './membership/safe-to-stop.ts';
+import { createReplicaManager } from './replicas/create-replica-manager.ts';
+import { createCopySources } from './replicas/damaged-ranges.ts';
+import { MetadataChangeCounter } from './replicas/metadata-change-counter.ts';
+import { createReplicationPeers } from './replicas/replication-peers.ts';
+import { CatchUpGate } from './requests/catch-up-gate.ts';
+import { ControllerChannel } from './requests/controller-channel.ts';
+import { allocateProducerIdBlock, forwardToController } from './requests/controller-requests.ts';
+import { Dispatcher } from './requests/dispatcher.ts';
+import { LocalCluster } from './requests/local-cluster.ts';
+import { rolesOf } from './roles.ts';
+import { createTelemetry } from './telemetry.ts';
+import { NewTopics } from './topics/new-topics.ts';
+
+/** The parts that an earlier step refers to. Call such a function only after its part has been created. */
+export interface LaterParts {
+  readonly membership: () => Membership;
+  readonly backup: () => BackupService;
+  readonly features: () => Features;
+  readonly dispatcher: () => Dispatcher;
+  readonly cluster: () => LocalCluster;
+  readonly activity: () => Activity;
+}
+
+/** The metadata image, the controller, and the channel to the active controller. */
+export function addMetadata({ platform, config, addressNow }: BrokerOptions, parts: BrokerParts, later: LaterParts) {
+  const { clock, random } = platform;
+  const { nodeId } = config;
+  const { log, configs, settings, logDirectory, client, raft } = parts;
+  const roles = rolesOf(config.properties);
+  const metadataLog = log.child({ part: 'metadata' });
+  const { snapshotEveryBytes, snapshotEveryMs } = settings;
+  const loader = new MetadataLoader({ clock, log: metadataLog, snapshotEveryBytes, snapshotEveryMs });
+  const image = () => loader.image;
+  const controller = new ControllerService({
+    nodeId,
+    clock,
+    random: random.fork('controller'),
+    log: metadataLog,
+    configs,
+    loader,
+    metadataLog: raft,
+    settings: {
+      nameRules: logDirectory.nameRules,
+      isVoter: (id) => raft.voters.some((voter) => voter.id === id),
+      ...(addressNow && { addressNow }),
+    },
+    // The peers of a node that is only a controller are other controllers. They say nothing about the number of brokers.
+    expectedBrokers: roles.isBroker ? config.peers.length + 1 : 0,
+    canReach: (brokerId) => later.membership().deadBrokerDetector.canReach(brokerId),
+  });
+  const goals = new GoalService({ nodeId, clock, log: metadataLog, raft, controller, cluster: later.cluster });
+  const isController = () => controller.isActive;
+  const findController = ({ leaderId: id, address } = raft.leader) => address && { id, address };
+  const channel = new ControllerChannel({ client, clock, finder: { controller: findController } });
+  return { ...parts, nodeId, clock, roles, loader, image, controller, goals, isController, channel };
+}
+
+/** The replicas of this broker, and its membership in the cluster. */
+export function addReplicas(options: BrokerOptions, parts: ReturnType<typeof addMetadata>, later: LaterParts) {
+  const { nodeId, clock, log, configs, settings, logDirectory, client, image, controller, channel } = parts;
+  const { platform, config, isStartReported, onFatal } = options;
+  const replicaManager = createReplicaManager(configs, settings, {
+    nodeId,
+    directoryId: parts.identity.directoryId,
+    logDirectory,
+    clock,
+    logger: log.child({ part: 'replication' }),
+    peers: createReplicationPeers({
+      client,
+      channel,
+      fetchMaxWaitMs: settings.fetcher.maxWaitMs,
+      socketTimeoutMs: settings.replicaSocketTimeoutMs,
+      image,
+    }),
+    copies: createCopySources(nodeId, later.cluster, () => later.backup().bucket),
+    tiering: {
+      get storage() {
+        return later.backup().tieredStorage;
+      },
+      raiseStart: (request, timeoutMs) => sendTieredStart(channel, { ...request, brokerId: nodeId }, timeoutMs),
+    },
+    explainReadOnly: options.bucket && ((partition, step) => later.backup().explainReadOnly(partition, step)),
+    brokerEpoch: () => later.membership().brokerEpoch,
+    hasBrokerSession: () => later.membership().lifecycle.hasBrokerSession,
+    isCurrentIncarnation: (applied) => later.membership().isRegisteredIn(applied),
+    onFatalError: onFatal,
+  });
+  const membership = new Membership({
+    platform,
+    config,
+    parts,
+    channel,
+    controller,
+    replicaManager,
+    image,
+    isStartReported,
+    ...(onFatal && { onFatal }),
+  });
+  return { ...parts, replicaManager, membership, status: membership.status };
+}
+
+/** The parts that admit clients: the gates of a starting broker, the advertised addresses, logins and ACLs. */
+export function addClientAccess(options: BrokerOptions, parts: ReturnType<typeof addReplicas>) {
+  const { nodeId, clock, log, configs, servers, raft, image, membership, status } = parts;
+  const { config } = options;
+  // A retired broker never joins. It still leads its clients to the other brokers, also the command that cancels its retirement.
+  const isBypassed = () => membership.hasCaughtUpAsRetired;
+  const catchUpGate = new CatchUpGate(clock, { isBypassed, log });
+  const initGate = options.awaitsInit ? new CatchUpGate(clock, { isBypassed, log, awaited: 'init file' }) : undefined;
+  status.awaitsInit = initGate !== undefined;
+  const isOnlyForBrokers = findListenersOnlyForBrokers(config, configs, image);
+  const addresses = new ClientAddresses({
+    nodeId,
+    image,
+    advertisesLocalAddress: config.advertisesLocalAddress ?? config.advertisedHost === undefined,
+    listenerNames: new Map(servers.map(({ port, listener }) => [port, listener.name])),
+  });
+  const advertised: AdvertisedCluster = {
+    nodeId,
+    image,
+    clusterId: () => raft.clusterId,
+    controllerId: () => raft.leader.leaderId,
+    addressOf: (brokerId, local) => addresses.of(brokerId, local),
+  };
+  const logins = createLogins(options, parts, { image, catchUpGate, initGate, status });
+  return { ...parts, ...logins, catchUpGate, initGate, isOnlyForBrokers, advertised };
+}
+
+/** The backup, and the health checks that include it. */
+export function addBackupAndHealth(options: BrokerOptions, parts: ReturnType<typeof addClientAccess>, later: LaterParts) {
+  const { clock, raft, image, controller, replicaManager, membership, status } = parts;
+  const backup = createBackup(options, parts, {
+    image,
+    controller,
+    replicaManager,
+    membership,
+    cluster: later.cluster,
+    readBacklog: (brokerId) => later.activity().readReport(brokerId, 'backup', {}),
+  });
+  status.backup = backup;
+  const localHealth = new LocalHealth(parts);
+  const health = new ClusterHealth({
+    local: localHealth,
+    raft,
+    status,
+    clock,
+    cluster: later.cluster,
+    readReport: (brokerId, name, query) => later.activity().readReport(brokerId, name, query),
+    hasGroups: () =>
+      later
+        .features()
+        .groups.runtime.readLoadedCores((coordinator) => coordinator.snapshot())
+        .flat().length > 0,
+  });
+  return { ...parts, backup, localHealth, health };
+}
+
+/** The features, such as groups and transactions, with their request handlers. */
+export function addFeatures(options: BrokerOptions, parts: ReturnType<typeof addBackupAndHealth>, later: LaterParts) {
+  const { nodeId, clock, controller, isController, channel, membership, status } = parts;
+  const events = new EventLog({ nodeId, clock, isController });
+  const groupHistories = new GroupHistories(clock);
+  const newTopics = new NewTopics({
+    clock,
+    confirm: (topicNames, timeoutMs) => {
+      const request = { brokerId: nodeId, topicNames, timeoutMs };
+      if (controller.isActive) return later.cluster().send('anyone', awaitTopics, request);
+      return channel.send(awaitTopics, request, { channel: awaitTopics.name, refusal: ({ errorCode }) => errorCode });
+    },
+  });
+  const features = createFeatures({
+    ...parts,
+    ...parts.advertised,
+    random: options.platform.random,
+    deadBrokerDetector: membership.deadBrokerDetector,
+    startup: membership.startup,
+    newTopics,
+    certificates: options.certificates,
+    activity: { report: (name, query) => later.activity().reports.report(name, query) },
+    groupHistories,
+    hasBrokerSession: () => status.hasBrokerSession,
+    firstOffsetOf: options.firstOffsetOf,
+    allocateProducerIds: () => allocateProducerIdBlock(channel, { brokerId: nodeId, brokerEpoch: membership.brokerEpoch }),
+    dispatcher: later.dispatcher,
+    client: later.cluster,
+    onRebalance: (groupId, generation, members) => {
+      events.addRebalance(groupId, generation, members);
+      groupHistories.addRebalance(groupId, generation, members);
+    },
+    onFatalError: options.onFatal,
+  });
+  return { ...parts, events, groupHistories, newTopics, features };
+}
+
+/** The dispatcher, which passes requests to the handlers, and the client with which this broker sends its own. */
+export function addDispatcher({ onFatal, intercept }: BrokerOptions, parts: ReturnType<typeof addFeatures>) {
+  const { settings, memory, problems, client, raft, isController, channel, advertised, features } = parts;
+  const dispatcher = new Dispatcher({
+    ...parts,
+    handlers: features.handlers,
+    clientProblems: problems,
+    inputLimits: settings.memory.largestRequest,
+    isFormed: () => raft.isFormed,
+    forward: (frame, apiName, caller) => forwardToController(channel, frame, apiName, caller),
+    onFatalError: onFatal,
+    intercept,
+  });
+  const cluster = new LocalCluster({ ...advertised, dispatcher, client, channel, isController, decompression: memory.decompression });
+  return { ...parts, dispatcher, cluster };
+}
+
+/** Metrics, the reports for the web console, and the HTTP listener that serves both. */
+export function addMetricsAndHttp(options: BrokerOptions, parts: ReturnType<typeof addDispatcher>) {
+  const { nodeId, configs, settings, servers, raft, image, isController, replicaManager, status, health, features, cluster } = parts;
+  const changes = new MetadataChangeCounter({ nodeId, isController });
+  const telemetry = createTelemetry({
+    services: { ...parts, partitions: replicaManager.partitions, groups: features.groups, clientMetrics: features.clientMetrics },
+    image,
+    requestTimes: parts.dispatcher.times,
+    changes,
+    servers,
+    state: () => status.state,
+    health,
+  });
+  const activity = createActivity(options, parts, {
+    cluster,
+    telemetry,
+    events: parts.events,
+    groupHistories: parts.groupHistories,
+    shareSessions: features.share.sessions,
+    fetchPositions: features.fetchPositions,
+  });
+  const safeToStop = new SafeToStop({ nodeId, cluster, raft, configs, maxSilenceMs: settings.raft.fetchTimeoutMs! });
+  const http = options.http?.(
+    createHttpBackend({ ...parts, safeToStop, schemas: features.schemas, telemetry, readReport: activity.readReport }),
+  );
+  return { ...parts, telemetry, activity, http };
+}
+
+export type AllParts = ReturnType<typeof addMetricsAndHttp>;
