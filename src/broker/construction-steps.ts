@@ -156,7 +156,8 @@ export function addBackupAndHealth(options: BrokerOptions, parts: ReturnType<typ
     image,
     controller,
     replicaManager,
-    membership,
+    isRegistered: () => membership.isRegisteredIn(image()),
+    whenRunning: () => membership.whenRunning(),
     cluster: later.cluster,
     readBacklog: (brokerId) => later.activity().readReport(brokerId, 'backup', {}),
   });

@@ -7,6 +7,7 @@ import { coordinationHandlers, createCoordination } from './coordination/index.t
 import { createFetch, fetchHandlers } from './fetch/index.ts';
 import { goalHandlers } from './goals/index.ts';
 import { createGroups, groupHandlers } from './groups/index.ts';
+import { handleDescribeHealth } from './health/cluster-health.ts';
 import { loginHandlers } from './logins/index.ts';
 import { membershipHandlers } from './membership/index.ts';
 import { createProduce, produceHandlers } from './produce/index.ts';
@@ -31,6 +32,7 @@ export const featureHandlers = [
   ...fetchHandlers,
   ...goalHandlers,
   ...groupHandlers,
+  handleDescribeHealth,
   ...loginHandlers,
   ...membershipHandlers,
   ...produceHandlers,

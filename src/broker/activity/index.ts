@@ -6,7 +6,6 @@ import { type ActivityReports, brokerReport } from '#protocol/extensions/broker-
 import { describeGroupHistory } from '#protocol/extensions/group-history.ts';
 import type { BrokerOptions } from '../broker-options.ts';
 import type { BrokerParts } from '../broker-parts.ts';
-import { handleDescribeHealth } from '../health/cluster-health.ts';
 import { handler } from '../requests/handler.ts';
 import type { LocalCluster } from '../requests/local-cluster.ts';
 import { anyBroker } from '../requests/sender.ts';
@@ -44,7 +43,7 @@ const handleDescribeGroupHistory = handler(
 );
 
 /** Handlers for the web console, and for the diagnosis of lag. */
-export const activityHandlers = [handleBrokerReport, handleDescribeGroupHistory, handleDescribeHealth];
+export const activityHandlers = [handleBrokerReport, handleDescribeGroupHistory];
 
 interface ActivityDependencies extends Pick<BrokerActivityOptions, 'telemetry' | 'events' | 'shareSessions' | 'fetchPositions'> {
   readonly cluster: LocalCluster;

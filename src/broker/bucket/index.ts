@@ -2,7 +2,6 @@ import { awaitBackup, takeBackupCut } from '#protocol/extensions/backup.ts';
 import { describeBackup } from '#protocol/extensions/describe-backup.ts';
 import type { BrokerOptions } from '../broker-options.ts';
 import type { BrokerParts } from '../broker-parts.ts';
-import type { Membership } from '../membership/membership.ts';
 import { handler } from '../requests/handler.ts';
 import type { Uses } from '../services.ts';
 import { BackupService, type BackupServiceOptions } from './backup-service.ts';
@@ -28,15 +27,16 @@ const handleDescribeBackup = handler(
 
 export const backupHandlers = [handleTakeBackupCut, handleAwaitBackup, handleDescribeBackup];
 
-interface BackupDependencies extends Pick<BackupServiceOptions, 'image' | 'controller' | 'replicaManager' | 'cluster' | 'readBacklog'> {
-  readonly membership: Membership;
-}
+type BackupDependencies = Pick<
+  BackupServiceOptions,
+  'image' | 'controller' | 'replicaManager' | 'cluster' | 'readBacklog' | 'isRegistered' | 'whenRunning'
+>;
 
 /** Builds the service for backup and tiering. The service also exists on a broker without a bucket. */
 export function createBackup(
   { platform, config, bucket, onFatal }: BrokerOptions,
   { log, configs, settings, memory, logDirectory, servers, raft }: BrokerParts,
-  { membership, ...dependencies }: BackupDependencies,
+  dependencies: BackupDependencies,
 ): BackupService {
   return new BackupService({
     ...dependencies,
@@ -51,8 +51,6 @@ export function createBackup(
     bucket,
     storedLease: bucket && readStoredLease(platform.disk, config.directory),
     isSecure: configs.hasAuthorizer || servers.some(({ listener }) => listener.protocol !== 'PLAINTEXT'),
-    isRegistered: () => membership.isRegisteredIn(dependencies.image()),
-    whenRunning: () => membership.whenRunning(),
     tieredCacheBytes: settings.memory.tieredCacheBytes,
     onFatalError: onFatal,
   });
