@@ -1,22 +1,14 @@
 import type { ErrorName } from '#protocol';
-import type { FetchRequest } from '#protocol/apis/fetch.ts';
 import { findDivergingEpoch, type Partition } from '#replication';
-import type { ClientQuotas } from '../quotas/client-quotas.ts';
-import type { Context } from '../requests/handler.ts';
-import type { FetchDependencies } from '../services.ts';
 import type { CachedPartition, FetchedPartition } from './cached-partitions.ts';
 import { findCompactionGapEnd } from './compaction-gap.ts';
 import {
-  type FetchReader,
-  findPartition,
+  FetchReader,
   isIncomplete,
   type PartitionRead,
-  partitionErrorResponse,
   type ReadLimits,
-  readOptionsOf,
   responseWithoutRecords,
   responseWithRecords,
-  topicNameOf,
 } from './fetch-reader.ts';
 import type { PartitionResult } from './fetch-sessions.ts';
 import { selectPreferredReadReplica } from './preferred-read-replica.ts';
@@ -31,29 +23,19 @@ const errorsNotCountedAsFailed: ReadonlySet<ErrorName | undefined> = new Set<Err
 ]);
 
 /** Reads for a consumer: up to the high watermark, or with read_committed up to the last stable offset. */
-export class ConsumerReader implements FetchReader {
-  readonly quotas: ClientQuotas | undefined;
+export class ConsumerReader extends FetchReader {
+  /** The HTTP server counts the responses of its clients itself. */
+  readonly quotas = this.context.caller.connection === undefined ? undefined : this.dependencies.quotas;
   readonly reservesMemory = true;
-  readonly #request: FetchRequest;
-  readonly #context: Context;
-  readonly #dependencies: FetchDependencies;
-
-  constructor(request: FetchRequest, context: Context, dependencies: FetchDependencies) {
-    this.#request = request;
-    this.#context = context;
-    this.#dependencies = dependencies;
-    // The HTTP server counts the responses of its clients itself.
-    this.quotas = context.caller.connection === undefined ? undefined : dependencies.quotas;
-  }
 
   async read(target: CachedPartition, limits: ReadLimits, memory: ResponseMemory): Promise<PartitionRead> {
     const { requested } = target;
-    const { rackId, isolationLevel } = this.#request;
+    const { rackId, isolationLevel } = this.request;
     let partition: Partition | undefined;
     try {
       // Consumers that set client.rack may also read from followers (KIP-392). All other consumers must read from the leader.
       const which = rackId === '' ? 'leader' : 'readable';
-      const replica = (partition = findPartition(requested, this.#context, this.#dependencies, which));
+      const replica = (partition = this.findPartition(requested, which));
       // Register the callback before reading, so that no append is missed.
       target.watch((changed) => replica.changes.watch(changed));
 
@@ -64,28 +46,28 @@ export class ConsumerReader implements FetchReader {
         if (gapEnd === undefined || requested.fetchOffset > gapEnd)
           return resultOf({ ...responseWithoutRecords(requested, partition), divergingEpoch });
       }
-      const preferredReadReplica = selectPreferredReadReplica(partition, requested.fetchOffset, rackId, this.#dependencies);
+      const preferredReadReplica = selectPreferredReadReplica(partition, requested.fetchOffset, rackId, this.dependencies);
       if (preferredReadReplica !== undefined) return resultOf({ ...responseWithoutRecords(requested, partition), preferredReadReplica });
 
-      const fetchOffset = this.#dependencies.testOverrides.fetchOffsetOf(partition.topicId, requested);
-      const options = readOptionsOf(fetchOffset, isolationLevel === 1 ? 'read_committed' : 'read_uncommitted', limits, this.#context);
+      const fetchOffset = this.dependencies.testOverrides.fetchOffsetOf(partition.topicId, requested);
+      const options = this.readOptionsOf(fetchOffset, isolationLevel === 1 ? 'read_committed' : 'read_uncommitted', limits);
       const read = await memory.read(options, partition.log.config.maxMessageBytes, (limited) => replica.read(limited));
       // The leader may have changed while the read waited for the disk or for memory.
       if (which === 'leader') partition.checkLeader(requested.currentLeaderEpoch);
       return resultOf(responseWithRecords(requested, read), read.isLimited && read.download === undefined);
     } catch (error) {
-      return resultOf(partitionErrorResponse(requested, error, partition, this.#context, this.#dependencies));
+      return resultOf(this.errorResponse(requested, error, partition));
     }
   }
 
   countResponse(reads: ReadonlyMap<CachedPartition, PartitionResult>): void {
-    const { isProbe, isUpload, maxWaitMs } = this.#request;
-    const { connection, brokerId, clientId } = this.#context.caller;
-    const { image, partitions, fetchPositions } = this.#dependencies;
+    const { isProbe, isUpload, maxWaitMs } = this.request;
+    const { connection, brokerId, clientId } = this.context.caller;
+    const { image, partitions, fetchPositions } = this.dependencies;
     if (isProbe || (isUpload && brokerId !== undefined)) return;
     for (const [{ requested }, { found }] of reads) {
       // Count only topics with a replica on this broker, so that clients cannot create metrics for topics that do not exist.
-      const traffic = partitions.traffic.get(topicNameOf(requested, image()));
+      const traffic = partitions.traffic.get(this.topicNameOf(requested));
       if (traffic === undefined) continue;
       traffic.fetchRequests++;
       traffic.bytesOut += found.records?.length ?? 0;

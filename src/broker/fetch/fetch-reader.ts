@@ -1,8 +1,7 @@
-/** The interface between a fetch and its reader, and the steps that the reads of consumers and followers share. */
-
 import { TieredReadError } from '#bucket';
 import type { MetadataImage } from '#metadata';
 import { asKafkaError, type KafkaError } from '#protocol';
+import type { FetchRequest } from '#protocol/apis/fetch.ts';
 import type { Partition, ReadOptions, ReadResult } from '#replication';
 import type { FileBatches } from '#storage';
 import type { ClientQuotas } from '../quotas/client-quotas.ts';
@@ -15,18 +14,6 @@ import type { PartitionResult } from './fetch-sessions.ts';
 import type { ResponseMemory } from './response-memory.ts';
 
 export const noRecords = Buffer.alloc(0);
-
-/** The sender of one fetch: a consumer or a follower. */
-export interface FetchReader {
-  /** Undefined if no client quotas apply. */
-  readonly quotas: ClientQuotas | undefined;
-  /** Whether {@link read} reserves memory for its records. */
-  readonly reservesMemory: boolean;
-  /** Reads one partition, and watches it for the next change. The result contains any error of the partition. */
-  read(target: CachedPartition, limits: ReadLimits, memory: ResponseMemory): Promise<PartitionRead>;
-  /** Updates the metrics for a response that will be sent. */
-  countResponse(reads: ReadonlyMap<CachedPartition, PartitionResult>): void;
-}
 
 /** Limits for the record bytes of one partition. */
 export interface ReadLimits {
@@ -43,48 +30,85 @@ export interface PartitionRead extends PartitionResult {
   readonly hasNewOffsets: boolean;
 }
 
+/** The sender of one fetch: a consumer or a follower. This class has the steps that their reads share. */
+export abstract class FetchReader {
+  /** Undefined if no client quotas apply. */
+  abstract readonly quotas: ClientQuotas | undefined;
+  /** Whether {@link read} reserves memory for its records. */
+  abstract readonly reservesMemory: boolean;
+  protected readonly request: FetchRequest;
+  protected readonly context: Context;
+  protected readonly dependencies: FetchDependencies;
+
+  constructor(request: FetchRequest, context: Context, dependencies: FetchDependencies) {
+    this.request = request;
+    this.context = context;
+    this.dependencies = dependencies;
+  }
+
+  /** Reads one partition, and watches it for the next change. The result contains any error of the partition. */
+  abstract read(target: CachedPartition, limits: ReadLimits, memory: ResponseMemory): Promise<PartitionRead>;
+
+  /** Updates the metrics for a response that will be sent. */
+  abstract countResponse(reads: ReadonlyMap<CachedPartition, PartitionResult>): void;
+
+  /** Name of a requested topic. Empty if the request has a topic id that does not exist. */
+  topicNameOf({ topic, topicId }: RequestedPartition): string {
+    return topic || (this.dependencies.image().topics.byId(topicId)?.name ?? '');
+  }
+
+  /** @throws KafkaError if the caller may not read the topic, or if this broker has no such replica in the requested leader epoch */
+  protected findPartition({ topic, topicId, partition, currentLeaderEpoch }: RequestedPartition, which: 'leader' | 'readable'): Partition {
+    const { apiVersion, caller } = this.context;
+    const { name, id } = resolveTopic('read', { name: topic, topicId, byId: apiVersion >= 13 }, caller, this.dependencies.image());
+    return this.dependencies.partitions[which](name, partition, currentLeaderEpoch, id);
+  }
+
+  protected readOptionsOf(fetchOffset: bigint, isolationLevel: ReadOptions['isolationLevel'], limits: ReadLimits) {
+    const { minBytes, maxBytes, atLeastOne } = limits;
+    const acceptsFileRange = this.context.caller.connection?.sendsFiles === true;
+    return { fetchOffset, maxBytes, minBytes, atLeastOne, isolationLevel, acceptsFileRange };
+  }
+
+  /** Response for a partition whose read has failed. @throws AssertionError if `thrown` is one */
+  protected errorResponse(target: RequestedPartition, thrown: unknown, partition: Partition | undefined): FetchedPartition {
+    const { log, image } = this.dependencies;
+    const error = asKafkaError(thrown);
+    if (error.errorName === 'UNKNOWN_SERVER_ERROR')
+      log.error({ error: String(error.cause ?? error) }, 'could not read a partition for a fetch');
+    const known = error.errorName === 'OFFSET_OUT_OF_RANGE' ? partition : undefined;
+    return {
+      partitionIndex: target.partition,
+      errorCode: error.errorName,
+      highWatermark: known?.highWatermark ?? -1n,
+      lastStableOffset: known?.lastStableOffset ?? -1n,
+      logStartOffset: known?.logStartOffset ?? -1n,
+      abortedTransactions: null,
+      records: noRecords,
+      ...currentLeaderField(target, error, this.context.apiVersion, image()),
+      ...(error.errorName === 'OFFSET_MOVED_TO_TIERED_STORAGE' && { localLogStart: localLogStartOf(partition!) }),
+      ...(thrown instanceof TieredReadError && { hasBucketFailed: true }),
+    };
+  }
+}
+
 /** Whether the next fetch must read the partition even if it does not change. */
 export function isIncomplete(found: FetchedPartition, isLimited: boolean): boolean {
   return isLimited || needsClientAction(found) || found.isDownloading === true;
 }
 
-/** @throws KafkaError if the caller may not read the topic, or if this broker has no such replica in the requested leader epoch */
-export function findPartition(
-  target: RequestedPartition,
-  { apiVersion, caller }: Context,
-  { image, partitions }: FetchDependencies,
-  which: 'leader' | 'readable',
-): Partition {
-  const { topic, topicId } = target;
-  const { name, id } = resolveTopic('read', { name: topic, topicId, byId: apiVersion >= 13 }, caller, image());
-  return partitions[which](name, target.partition, target.currentLeaderEpoch, id);
-}
-
-/** Name of a requested topic. Empty if the request has a topic id that does not exist. */
-export function topicNameOf({ topic, topicId }: RequestedPartition, image: MetadataImage): string {
-  return topic || (image.topics.byId(topicId)?.name ?? '');
-}
-
-export function readOptionsOf(fetchOffset: bigint, isolationLevel: ReadOptions['isolationLevel'], limits: ReadLimits, { caller }: Context) {
-  const { minBytes, maxBytes, atLeastOne } = limits;
-  return { fetchOffset, maxBytes, minBytes, atLeastOne, isolationLevel, acceptsFileRange: caller.connection?.sendsFiles === true };
-}
-
 /** Response for a partition that has been read. */
-export function responseWithRecords(
-  { partition: partitionIndex }: RequestedPartition,
-  read: ReadResult<Buffer | FileBatches>,
-): FetchedPartition {
+export function responseWithRecords(target: RequestedPartition, read: ReadResult<Buffer | FileBatches>): FetchedPartition {
   const { highWatermark, lastStableOffset, logStartOffset, abortedTransactions, records } = read;
-  const found = {
-    partitionIndex,
+  const found: FetchedPartition = {
+    partitionIndex: target.partition,
     errorCode: 'NONE',
     highWatermark,
     lastStableOffset,
     logStartOffset,
     abortedTransactions,
     records,
-  } as const;
+  };
   return read.download === undefined ? found : { ...found, isDownloading: true };
 }
 
@@ -101,32 +125,6 @@ export function responseWithoutRecords(
     logStartOffset,
     abortedTransactions: null,
     records: noRecords,
-  };
-}
-
-/** Response for a partition whose read has failed. @throws AssertionError if `thrown` is one */
-export function partitionErrorResponse(
-  target: RequestedPartition,
-  thrown: unknown,
-  partition: Partition | undefined,
-  { apiVersion }: Context,
-  { log, image }: FetchDependencies,
-): FetchedPartition {
-  const error = asKafkaError(thrown);
-  if (error.errorName === 'UNKNOWN_SERVER_ERROR')
-    log.error({ error: String(error.cause ?? error) }, 'could not read a partition for a fetch');
-  const known = error.errorName === 'OFFSET_OUT_OF_RANGE' ? partition : undefined;
-  return {
-    partitionIndex: target.partition,
-    errorCode: error.errorName,
-    highWatermark: known?.highWatermark ?? -1n,
-    lastStableOffset: known?.lastStableOffset ?? -1n,
-    logStartOffset: known?.logStartOffset ?? -1n,
-    abortedTransactions: null,
-    records: noRecords,
-    ...currentLeaderField(target, error, apiVersion, image()),
-    ...(error.errorName === 'OFFSET_MOVED_TO_TIERED_STORAGE' && { localLogStart: localLogStartOf(partition!) }),
-    ...(thrown instanceof TieredReadError && { hasBucketFailed: true }),
   };
 }
 

@@ -79,7 +79,9 @@ async function fetchRecords(request: FetchRequest, context: Context, dependencie
   if (typeof plan === 'string') return { throttleTimeMs: 0, errorCode: plan, sessionId: 0, responses: [] };
   const replicaId = replicaIdOf(request);
   const reader =
-    replicaId === undefined ? new ConsumerReader(request, context, dependencies) : new FollowerReader(replicaId, context, dependencies);
+    replicaId === undefined
+      ? new ConsumerReader(request, context, dependencies)
+      : new FollowerReader(replicaId, request, context, dependencies);
   const allowedBytes = reader.quotas?.maxFetchBytes(context.caller) ?? Number.POSITIVE_INFINITY;
   const maxBytes = Math.min(request.maxBytes, dependencies.configs.staticBroker('fetch.max.bytes'), allowedBytes);
   const reading = new PendingFetch(reader, { maxBytes, minBytes: Math.min(request.minBytes, maxBytes) }, context, dependencies);
@@ -105,7 +107,7 @@ async function readUntilDue(
   const startedAt = clock.monotonic();
   let deadline = startedAt + dependencies.testOverrides.waitMsOf(request, caller);
   const { acls } = image();
-  const rejected = reader instanceof FollowerReader ? await reader.updateProgress(plan, request.replicaState.replicaEpoch) : [];
+  const rejected = reader instanceof FollowerReader ? await reader.updateProgress(plan) : [];
   for (;;) {
     // First process the produce requests that have arrived meanwhile, so that the follower gets their records with the same response.
     if (reader instanceof FollowerReader) await clock.nextTurn();

@@ -1,25 +1,22 @@
 import { asKafkaError, KafkaError } from '#protocol';
+import type { FetchRequest } from '#protocol/apis/fetch.ts';
 import { findDivergingEpoch, type Partition } from '#replication';
 import type { Context } from '../requests/handler.ts';
 import type { FetchDependencies } from '../services.ts';
 import type { CachedPartition, FetchedPartition, RequestedPartition } from './cached-partitions.ts';
 import { findCompactionGapEnd } from './compaction-gap.ts';
 import {
-  type FetchReader,
-  findPartition,
+  FetchReader,
   isIncomplete,
   type PartitionRead,
-  partitionErrorResponse,
   type ReadLimits,
-  readOptionsOf,
   responseWithoutRecords,
   responseWithRecords,
-  topicNameOf,
 } from './fetch-reader.ts';
 import type { FetchContext, PartitionResult } from './fetch-sessions.ts';
 
 /** Reads for a follower: up to the log end offset. */
-export class FollowerReader implements FetchReader {
+export class FollowerReader extends FetchReader {
   readonly quotas = undefined;
   /**
    * A follower never waits for memory, because producers with acks=all wait for the follower. The memory stays limited, because a follower
@@ -27,21 +24,18 @@ export class FollowerReader implements FetchReader {
    */
   readonly reservesMemory = false;
   readonly #replicaId: number;
-  readonly #context: Context;
-  readonly #dependencies: FetchDependencies;
 
-  constructor(replicaId: number, context: Context, dependencies: FetchDependencies) {
+  constructor(replicaId: number, request: FetchRequest, context: Context, dependencies: FetchDependencies) {
+    super(request, context, dependencies);
     this.#replicaId = replicaId;
-    this.#context = context;
-    this.#dependencies = dependencies;
   }
 
   /**
    * Stores the fetch offsets of the follower, which can advance the high watermark. {@link read} returns the errors to the follower.
    * @returns the partitions with an error. The next fetch must store their offsets, because the error may be gone before they are read.
    */
-  async updateProgress({ session, targets }: FetchContext, brokerEpoch: bigint): Promise<CachedPartition[]> {
-    const { scheduler } = this.#dependencies.clock;
+  async updateProgress({ session, targets }: FetchContext): Promise<CachedPartition[]> {
+    const { scheduler } = this.dependencies.clock;
     const rejected: CachedPartition[] = [];
     for (const target of targets.changedPartitions) {
       // While this loop was paused, the follower's next fetch may have removed the partition from the fetch session.
@@ -50,7 +44,7 @@ export class FollowerReader implements FetchReader {
       const { currentLeaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset, highWatermark, commonEndOffset } = requested;
       const progress = {
         replicaId: this.#replicaId,
-        brokerEpoch,
+        brokerEpoch: this.request.replicaState.replicaEpoch,
         session,
         currentLeaderEpoch,
         fetchOffset,
@@ -60,7 +54,7 @@ export class FollowerReader implements FetchReader {
         commonEndOffset,
       };
       try {
-        findPartition(requested, this.#context, this.#dependencies, 'leader').handleFollowerFetch(progress);
+        this.findPartition(requested, 'leader').handleFollowerFetch(progress);
       } catch (error) {
         asKafkaError(error);
         rejected.push(target);
@@ -75,7 +69,7 @@ export class FollowerReader implements FetchReader {
     const { requested } = target;
     let partition: Partition | undefined;
     try {
-      const replica = (partition = findPartition(requested, this.#context, this.#dependencies, 'leader'));
+      const replica = (partition = this.findPartition(requested, 'leader'));
       partition.checkFollower(this.#replicaId);
       if (partition.tier?.isMovedFor(requested.fetchOffset, requested.lastFetchedEpoch))
         throw new KafkaError('OFFSET_MOVED_TO_TIERED_STORAGE');
@@ -91,7 +85,7 @@ export class FollowerReader implements FetchReader {
       if (this.#isThrottled(partition))
         return { ...this.#resultOf(requested, partition, responseWithoutRecords(requested, partition)), hasNewOffsets: false };
 
-      const read = await partition.read(readOptionsOf(requested.fetchOffset, 'all', limits, this.#context));
+      const read = await partition.read(this.readOptionsOf(requested.fetchOffset, 'all', limits));
       // The leader may have changed while the read waited for the disk.
       partition.checkLeader(requested.currentLeaderEpoch);
       const found = responseWithRecords(requested, read);
@@ -99,14 +93,14 @@ export class FollowerReader implements FetchReader {
       const purgedTombstones = findPurgedTombstones(requested.fetchOffset, partition);
       return this.#resultOf(requested, partition, purgedTombstones === undefined ? found : { ...found, purgedTombstones }, read.isLimited);
     } catch (error) {
-      return this.#resultOf(requested, partition, partitionErrorResponse(requested, error, partition, this.#context, this.#dependencies));
+      return this.#resultOf(requested, partition, this.errorResponse(requested, error, partition));
     }
   }
 
   countResponse(reads: ReadonlyMap<CachedPartition, PartitionResult>): void {
-    const { image, partitions, replicationThrottle } = this.#dependencies;
+    const { partitions, replicationThrottle } = this.dependencies;
     for (const [{ requested }, { found }] of reads) {
-      const topic = topicNameOf(requested, image());
+      const topic = this.topicNameOf(requested);
       const traffic = partitions.traffic.get(topic);
       if (traffic === undefined) continue;
       const bytes = found.records?.length ?? 0;
@@ -117,7 +111,7 @@ export class FollowerReader implements FetchReader {
 
   /** Whether the replication quota (KIP-73) is exhausted for this follower. In-sync followers are never throttled. */
   #isThrottled(partition: Partition): boolean {
-    const { replicationThrottle } = this.#dependencies;
+    const { replicationThrottle } = this.dependencies;
     return replicationThrottle.delayMs > 0 && replicationThrottle.includes(partition) && !partition.leader?.isr.includes(this.#replicaId);
   }
 

@@ -2,7 +2,7 @@ import { awaitLater } from '#platform';
 import type { Context } from '../requests/handler.ts';
 import type { FetchDependencies } from '../services.ts';
 import { type CachedPartition, needsClientAction } from './cached-partitions.ts';
-import { type FetchReader, noRecords, type PartitionRead, topicNameOf } from './fetch-reader.ts';
+import { type FetchReader, noRecords, type PartitionRead } from './fetch-reader.ts';
 import type { PartitionResult } from './fetch-sessions.ts';
 import { ResponseMemory } from './response-memory.ts';
 
@@ -62,8 +62,7 @@ export class PendingFetch {
   /** Returns an error instead of the records for topics that the caller may no longer read. ACLs can change while a fetch is pending. */
   async removeForbidden(): Promise<void> {
     const { caller } = this.#context;
-    const image = this.#dependencies.image();
-    const mayRead = ({ requested }: CachedPartition) => caller.mayAsFilter('read', { topic: topicNameOf(requested, image) });
+    const mayRead = ({ requested }: CachedPartition) => caller.mayAsFilter('read', { topic: this.#reader.topicNameOf(requested) });
     await this.read([...this.reads.keys()].filter((target) => !mayRead(target)));
   }
 
