@@ -27,19 +27,15 @@ export function createPartitions(
   const records: MetadataRecord[] = [];
   const budget = { left: state.settings.maxPartitionsPerRequest };
   const cluster = state.replicaCounts.copy();
-  const counts = new Map<string, number>();
-  for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1);
-  const requested = [...new Map(request.topics.map((topic) => [topic.name, topic])).values()];
-  const results = requested.map((topic) => {
+  const results = [...Map.groupBy(request.topics, ({ name }) => name).values()].map((sameName) => {
+    const topic = sameName[0]!;
     try {
-      if (counts.get(topic.name)! > 1) {
+      if (sameName.length > 1)
         throw new KafkaError('INVALID_REQUEST', `the request contains topic ${escapeUserInput(topic.name)} more than once`);
-      }
       records.push(...addPartitions(state, topic, budget, cluster, partitionQuota));
       return { name: topic.name, errorCode: 'NONE' as const, errorMessage: null };
     } catch (thrown) {
-      const error = asKafkaError(thrown);
-      return { name: topic.name, errorCode: error.errorName, errorMessage: error.message };
+      return { name: topic.name, ...errorFields(asKafkaError(thrown)) };
     }
   });
   return { records: request.validateOnly ? [] : records, response: { throttleTimeMs: 0, results } };

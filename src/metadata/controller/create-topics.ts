@@ -46,9 +46,6 @@ export function* createTopics(
   version: number,
   quota?: PartitionQuota,
 ): Steps<Decision<CreateTopicsResponseInput>> {
-  const counts = new Map<string, number>();
-  for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1);
-  const requested = [...new Map(request.topics.map((topic) => [topic.name, topic])).values()];
   const budget: Budget = { left: state.settings.maxPartitionsPerRequest, quota };
   const cluster = state.replicaCounts.copy();
   const created = new Map<string, string>();
@@ -56,10 +53,11 @@ export function* createTopics(
   const topics: NewTopic[] = [];
   const rows: (Row | NewTopic)[] = [];
   const warnings: Warning[] = [];
-  for (const topic of requested) {
+  for (const sameName of Map.groupBy(request.topics, ({ name }) => name).values()) {
+    const topic = sameName[0]!;
     yield;
     try {
-      if (counts.get(topic.name)! > 1)
+      if (sameName.length > 1)
         throw new KafkaError('INVALID_REQUEST', `the request contains topic ${escapeUserInput(topic.name)} more than once`);
       checkTopicName(state, topic.name);
       checkNameOnDisk(state, topic.name, lowercaseNames);
