@@ -56,7 +56,7 @@ export function* registerBroker(
   const records = [...partitionChanges, brokerRecord(broker)];
   if (known === undefined)
     records.push(...(yield* addMissingReplicas(state, broker)), ...newBrokerGoalRecords(state.image, state.configs, broker.id));
-  const message = 'a broker has started with an older copy of its data directory: its replicas must catch up before they can lead';
+  const message = 'a broker has started with a stale data directory: its replicas must catch up before they can lead';
   const warnings = !isRetry && hasStaleDirectory(known, request) ? [{ fields: { brokerId: broker.id }, message }] : [];
   return { records, response: { throttleTimeMs: 0, errorCode: 'NONE', brokerEpoch: epoch }, warnings };
 }

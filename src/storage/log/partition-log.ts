@@ -339,7 +339,7 @@ export class PartitionLog implements ReplicaLog {
     if (lastEpoch <= leaderEpoch) return;
     const path = this.segments.active.location;
     const fault = `its last records have leader epoch ${lastEpoch}, but the current leader epoch is ${leaderEpoch}`;
-    const error = new LaterEpochError(path, `${path} is corrupt, or the metadata is an older copy: ${fault}`);
+    const error = new LaterEpochError(path, `${path} is corrupt, or the metadata is stale: ${fault}`);
     this.markCorrupt(error);
     throw error;
   }
