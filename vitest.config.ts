@@ -1,6 +1,10 @@
+import { existsSync } from 'node:fs';
+import { availableParallelism, totalmem } from 'node:os';
+import { join } from 'node:path';
 import { configDefaults, defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BlockedFiles } from './test/support/blocked-files.ts';
 import { CiNotes } from './test/support/ci-notes-reporter.ts';
+import { ownNetworkPool } from './test/support/own-network-pool.ts';
 
 /**
  * The gate never retries. `bash .ci/run --full` retries a test with real processes once, and its table names the test as flaky. Some tests
@@ -9,7 +13,7 @@ import { CiNotes } from './test/support/ci-notes-reporter.ts';
 const withProcesses = { globalSetup: 'packaging/test-program.ts', retry: process.env['CI_MODE'] === 'full' ? 1 : 0 };
 
 /**
- * The files of a project share two processes, so that the sources are loaded and optimized twice, not once per file. Node loads the modules
+ * The files of a project share their processes, so that the sources are loaded and optimized once per worker, not once per file. Node loads the modules
  * itself, as it does for the program. Vite's module runner would turn each use of an import into a call of a getter.
  */
 const inSharedProcess = {
@@ -22,20 +26,50 @@ const inSharedProcess = {
   ],
 };
 
-/** A file with one of these suffixes, such as `failover.slow.test.ts`, belongs to that project in any folder. */
-const suffixes = { unit: 'unit', process: 'process', isolated: 'isolated', slow: 'slow', 'clients-long': 'long' };
+/** `npm test` uses every core, if the memory allows it. A worker grows to about 1.6 GB. */
+const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
+const onAllCores = {
+  maxWorkers: Math.max(1, Math.min(availableParallelism(), Math.floor(memoryBytes / 1.8e9))),
+  // Vitest cannot run projects with different numbers of workers at the same time.
+  sequence: { groupOrder: 1 },
+};
 
-/**
- * A file without a suffix belongs to the first project that lists its folder.
- * `npm test` runs unit, process and isolated. `npm run test:slow` runs slow. The others are campaigns: `npm run campaign NAME`.
- */
-const projects = [
-  // Each file has its own process and Vite's module runner. It may patch classes, mock modules and import JSX.
-  { name: 'isolated', folders: [] },
+const withoutSockets = { setupFiles: ['test/support/set-up-unit-file.ts'], ...inSharedProcess, ...onAllCores };
+
+/** A file with the name of one of these projects as its suffix, such as `failover.slow.test.ts`, belongs to that project in any folder. */
+const suffixes = ['integration', 'slow'];
+
+type Project = NonNullable<TestProjectInlineConfiguration['test']> & { name: string; files?: string[]; folders?: string[] };
+
+/** A file belongs to the project that lists it. Otherwise its suffix decides, and then the first project that lists its folder. */
+const projects: Project[] = [
+  // `npm run test:slow`
   { name: 'slow', folders: ['test/end-to-end/console'], ...withProcesses },
-  { name: 'process', folders: ['test/end-to-end'], ...withProcesses, ...inSharedProcess },
+  {
+    name: 'own-network-slow',
+    files: ['src/cli/backup/restore-cluster.slow.test.ts', 'test/end-to-end/getting-started.slow.test.ts'],
+    ...withProcesses,
+    pool: ownNetworkPool,
+  },
+
+  // `npm run test:integration`
+  { name: 'integration', folders: ['test/end-to-end'], ...withProcesses, ...inSharedProcess },
+  { name: 'own-network', files: ['test/end-to-end/addresses.test.ts'], ...withProcesses, ...inSharedProcess, pool: ownNetworkPool },
+  // Each file has a new process and Vite's module runner, so it may mock modules.
+  {
+    name: 'isolated',
+    files: [
+      'simulator/preload-http-server.integration.test.ts',
+      'src/broker/produce/batch-validator.integration.test.ts',
+      'src/platform/node/tricks/libc-fallback.integration.test.ts',
+      'src/security/sasl/password-verifier.integration.test.ts',
+      'test/end-to-end/security/cves.test.ts',
+    ],
+  },
+
+  // `npm run campaign NAME`
+  { name: 'clients-long', folders: ['test/compatibility/clients/long'], ...withProcesses },
   { name: 'clients', folders: ['test/compatibility/clients'], ...withProcesses },
-  { name: 'clients-long', folders: [], ...withProcesses },
   { name: 'differential', folders: ['test/compatibility/differential'], ...withProcesses, fileParallelism: false },
   { name: 'gateway', folders: ['test/compatibility/gateway'], ...withProcesses },
   { name: 'schema-files', folders: ['test/compatibility/schema-files'] },
@@ -53,7 +87,20 @@ const projects = [
   },
   // Each test continues with the cluster of the one before, so none can be retried.
   { name: 'kubernetes', folders: ['test/packaging/kubernetes'], globalSetup: withProcesses.globalSetup },
-  { name: 'unit', folders: ['src', 'simulator', 'test', 'benchmarks'], ...inSharedProcess },
+
+  // `npm test`
+  { name: 'contract', files: ['test/contract.test.ts'], globalSetup: withProcesses.globalSetup, ...inSharedProcess, ...onAllCores },
+  {
+    name: 'unit-of-campaigns',
+    files: [
+      'test/compatibility/clients/chain/verdict.test.ts',
+      'test/compatibility/clients/groups/checks.test.ts',
+      'test/compatibility/differential/difference-check.test.ts',
+      'test/packaging/compose/set-up-settings.test.ts',
+    ],
+    ...withoutSockets,
+  },
+  { name: 'unit', folders: ['src', 'simulator', 'test', 'benchmarks'], ...withoutSockets },
 ];
 
 /** The tests of all code that owns files run again under the rules of other systems: `npm run campaign disks`. */
@@ -64,7 +111,7 @@ const diskProjects = ['windows', 'macos'].map(
       name: `disks-${personality}`,
       include: ['src/{storage,raft}/**/*.test.ts'],
       // The time limits of these tests assume a fast fsync.
-      exclude: personality === 'macos' ? ['src/raft/{raft,stopped-quorum}.test.ts'] : [],
+      exclude: personality === 'macos' ? ['src/raft/{raft,raft.integration,stopped-quorum}.test.ts'] : [],
       ...inSharedProcess,
       setupFiles: ['test/support/disk-personality.ts'],
       env: { DISK_PERSONALITY: personality },
@@ -72,7 +119,19 @@ const diskProjects = ['windows', 'macos'].map(
   }),
 );
 
-const filesIn = (folder: string) => `${folder}/**/!(*.@(${Object.values(suffixes).join('|')})).test.ts`;
+const listedFiles = projects.flatMap(({ files = [] }) => files);
+const missingFile = listedFiles.find((file) => !existsSync(join(import.meta.dirname, file)));
+if (missingFile !== undefined) throw new Error(`vitest.config.ts lists ${missingFile}, which does not exist. Correct the path.`);
+
+const filesIn = (folder: string) => `${folder}/**/!(*.@(${suffixes.join('|')})).test.ts`;
+
+function withPatterns({ files, folders = [], ...options }: Project, index: number): TestProjectInlineConfiguration {
+  if (files !== undefined) return { extends: true, test: { ...options, include: files } };
+  const bySuffix = suffixes.includes(options.name) ? [`{src,simulator,test,benchmarks}/**/*.${options.name}.test.ts`] : [];
+  const earlierFolders = projects.slice(0, index).flatMap((earlier) => earlier.folders ?? []);
+  const exclude = [...configDefaults.exclude, ...listedFiles, ...earlierFolders.map(filesIn)];
+  return { extends: true, test: { ...options, include: [...folders.map(filesIn), ...bySuffix], exclude } };
+}
 
 export default defineConfig({
   test: {
@@ -90,16 +149,6 @@ export default defineConfig({
     // Messages depend on the second one: commands start with `npx` if the user ran the program with npx.
     // Without the third one, bash takes itself for a remote shell, because its input is a socket. It then reads ~/.bashrc.
     env: { CHECK_HTTP_RESPONSES: '1', npm_command: 'test', SHLVL: '1' },
-    projects: projects
-      .map(({ folders, ...options }, index): TestProjectInlineConfiguration => {
-        const suffix = suffixes[options.name as keyof typeof suffixes];
-        const bySuffix = suffix === undefined ? [] : [`{src,simulator,test,benchmarks}/**/*.${suffix}.test.ts`];
-        const claimed = projects.slice(0, index).flatMap((earlier) => earlier.folders.map(filesIn));
-        return {
-          extends: true,
-          test: { ...options, include: [...folders.map(filesIn), ...bySuffix], exclude: [...configDefaults.exclude, ...claimed] },
-        };
-      })
-      .concat(diskProjects),
+    projects: [...projects.map(withPatterns), ...diskProjects],
   },
 });

@@ -1,4 +1,4 @@
-# The runner of .ci/run. `step` adds a step to the list, and `run_steps` runs the list. test/ci.process.test.ts tests it.
+# The runner of .ci/run. `step` adds a step to the list, and `run_steps` runs the list. test/ci.integration.test.ts tests it.
 step_names=() step_limits=() step_commands=() step_places=()
 
 # read_arguments [--full] [STEP...] sets `mode` to gate or full, and SEED unless the caller has set it.

@@ -131,9 +131,9 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
 /** Campaigns without their own step, and the test that runs each of them. */
 const campaignsInTests: Readonly<Record<string, string>> = {
   'crash-points': 'test/campaigns/crash-points/crash-points.slow.test.ts',
-  chain: 'test/compatibility/clients/chain/chain.long.test.ts',
-  copy: 'test/compatibility/clients/campaigns.long.test.ts',
-  pause: 'test/compatibility/clients/campaigns.long.test.ts',
+  chain: 'test/compatibility/clients/long/chain.test.ts',
+  copy: 'test/compatibility/clients/long/campaigns.test.ts',
+  pause: 'test/compatibility/clients/long/campaigns.test.ts',
 };
 
 describe.runIf(process.platform === 'linux')('the steps of .ci/run', () => {
@@ -152,7 +152,7 @@ describe.runIf(process.platform === 'linux')('the steps of .ci/run', () => {
     const commands = [...(await listCommands('--full')), ...inWorkflow].map((command) => command.replace(/ --$/, ''));
     const vitestCommands = [
       ...(commands.includes('npm ci && npm test') ? [scripts['test']] : []),
-      ...(commands.includes('npm run test:slow') ? [scripts['test:slow']] : []),
+      ...['test:integration', 'test:slow'].flatMap((name) => (commands.includes(`npm run ${name}`) ? [scripts[name]] : [])),
       ...Object.entries(campaigns).flatMap(([name, { command }]) => (commands.includes(`npm run campaign ${name}`) ? command : [])),
     ];
     const runProjects = Array.from(vitestCommands.join(' ').matchAll(/--project (\S+)/g), ([, name]) => name!);
@@ -162,6 +162,13 @@ describe.runIf(process.platform === 'linux')('the steps of .ci/run', () => {
     expect(projects.filter((name) => !runProjects.some((pattern) => matchesGlob(name, pattern)))).toEqual([]);
     expect([...new Set(runCampaigns), ...Object.keys(campaignsInTests)].sort()).toEqual(Object.keys(campaigns).sort());
     expect(Object.values(campaignsInTests).filter((path) => !existsSync(join(root, path)))).toEqual([]);
+  });
+
+  test('the gate starts with the command of the README, and runs all integration tests', async () => {
+    const commands = await listCommands();
+
+    expect(commands[0]).toBe('npm ci && npm test');
+    expect(commands).toContain('npm run test:integration');
   });
 
   test('every path in the gate exists, because Vitest would ignore a file that was renamed', async () => {

@@ -1,7 +1,8 @@
+/** The only file of `npm test` with real processes and sockets. It must work on Linux, macOS and Windows. */
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { type Program, runMainInTerminal } from '#cli/testing.ts';
-import { Cluster, type HttpResponse, http, runCommand } from './cluster.ts';
-import { message, metadataOf, offset, ok } from './contract-responses.ts';
+import type { Program } from '#cli/testing.ts';
+import { Cluster, type HttpResponse, http, runCommand } from './end-to-end/cluster.ts';
+import { message, metadataOf, offset, ok } from './end-to-end/contract-responses.ts';
 
 test('a broker that starts much later than the others joins the cluster, and returns all earlier topics and messages', async () => {
   const cluster = await Cluster.plan(3);
@@ -161,28 +162,8 @@ describe('a cluster of three brokers', () => {
       await cluster.post(2, '/produce', { topic: 'piped', partition: 1, message: 'it goes on' });
       await consumer.until('[Offset 2] it goes on\n');
       consumer.signal('SIGINT');
-      expect(await consumer.ended).toBe(130);
-    });
-
-    test('the interactive producer and consumer work on a terminal', async () => {
-      await cluster.post(1, '/create-topic', { topic: 'typed', partitions: 3 });
-      const producer = kept(runMainInTerminal(['producer', `--meta=${cluster.address(2)}`]));
-      const consumer = kept(runMainInTerminal(['consumer', `--meta=${cluster.address(2)}`]));
-      for (const client of [producer, consumer]) {
-        await client.until('Enter topic: ');
-        client.type('typed\r');
-        await client.until('Partition?> ');
-        client.type('1\r');
-      }
-      await producer.until("Type messages (or 'exit'):");
-      producer.type('Hello World\r');
-      await producer.until('offset: 0');
-      producer.type('exit\r');
-
-      expect(await producer.ended).toBe(0);
-      await consumer.until('[Offset 0] Hello World');
-      consumer.type('\u0003');
-      expect(await consumer.ended).toBe(130);
+      // Windows has no signals, so Node kills the process.
+      expect(await consumer.ended).toBe(process.platform === 'win32' ? 'SIGINT' : 130);
     });
 
     // This test is the last one of the cluster, because it leaves a broker stopped.

@@ -12,7 +12,6 @@ import {
 import { generatedPages } from './documentation.ts';
 import { anchorsIn, isBroken, linksOf, pagesNamedIn } from './support/links.ts';
 import { codeBlocksOf, hasShellCommands, listMarkdownFiles } from './support/pages.ts';
-import { runSuccessfully } from './support/processes.ts';
 import {
   commandNames,
   commandParseError,
@@ -57,20 +56,6 @@ test('headings get the same anchors as on GitHub', () => {
   const page = ['# `up -- COMMAND`', '## TLS, logins and [ACLs](a.md)', '```sh', '# a comment', '```', '## A_B', '### A_B'].join('\n');
 
   expect(anchorsIn(page)).toEqual(['up----command', 'tls-logins-and-acls', 'a_b', 'a_b-1']);
-});
-
-test('every link in the packaged documentation has a target in the package', async () => {
-  const listing = await runSuccessfully('npm', ['pack', '--dry-run', '--ignore-scripts', '--json'], { cwd: root });
-  const [{ files }] = JSON.parse(listing) as [{ files: readonly { path: string }[] }];
-  const packed = files.map(({ path }) => path);
-  const isPacked = (target: string) => packed.some((path) => path === target || path.startsWith(`${target}/`));
-  const broken = packed
-    .filter((path) => path.endsWith('.md'))
-    .flatMap(linksOf)
-    .filter(({ to }) => !isPacked(to.replace(/\/$/, '')));
-
-  expect(packed).toContain('README.md');
-  expect(broken).toEqual([]);
 });
 
 /** Pages whose examples are all run by one test, each with the path of this test. */
@@ -139,8 +124,7 @@ const scriptsNotRun: Readonly<Record<string, string>> = {
   'benchmark console': 'it takes minutes; test/end-to-end/console uses the same pages and searches',
   docs: 'it writes the pages in docs/reference, which the first test in this file checks',
   executable: 'test/packaging/package/executable.test.ts calls it',
-  'release:check': 'test/release.test.ts runs its program',
-  'test:portable': 'it repeats unit tests of npm test, and the scenarios of the campaign windows',
+  'release:check': 'test/release.integration.test.ts runs its program',
   format: 'it does the same as lint, and changes files',
   samples: 'it replaces committed files, which test/compatibility/samples reads',
   wheel: 'test/packaging/python/environment.ts calls it',

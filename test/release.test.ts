@@ -6,7 +6,6 @@ import { checkAnnounced } from '../packaging/announce-release.ts';
 import { listAdvisories, listCrates } from '../packaging/audit-bundle.ts';
 import { releaseNotes } from '../packaging/check-release.ts';
 import { listLibraries, mergeLicenses } from '../packaging/licenses.ts';
-import { run } from './support/processes.ts';
 import { invalidNpmCommands, npmScriptsIn } from './support/shown-commands.ts';
 
 const root = join(import.meta.dirname, '..');
@@ -33,18 +32,6 @@ test.each([
   { tag: 'v1.1.0', change: { changelog: changelog.replace('- New.', '') }, error: 'says nothing about 1.1.0' },
 ])('the release of $tag is refused: $error', ({ tag, change, error }) => {
   expect(() => releaseNotes(tag, { ...files, ...change })).toThrow(error);
-});
-
-test('this checkout passes release:check without a tag', async () => {
-  const ended = await run(process.execPath, ['packaging/check-release.ts'], { cwd: root });
-
-  expect(ended).toMatchObject({ code: 0, stderr: expect.stringContaining('The files agree') });
-});
-
-test('the script of release:check fails for the tag of another version, and prints no notes', async () => {
-  const ended = await run(process.execPath, ['packaging/check-release.ts', 'v0.0.0'], { cwd: root });
-
-  expect(ended).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining('The tag is v0.0.0') });
 });
 
 test('the release check refuses a chart that names the image of another owner', () => {
@@ -85,6 +72,6 @@ test('the GitHub workflows call only npm scripts that exist', () => {
     .map((path) => readFileSync(path, 'utf8'))
     .join('\n');
 
-  expect(npmScriptsIn(workflows)).toEqual(expect.arrayContaining(['release:check', 'test:portable', 'wheel', 'executable']));
+  expect(npmScriptsIn(workflows)).toEqual(expect.arrayContaining(['release:check', 'wheel', 'executable']));
   expect(invalidNpmCommands(workflows)).toEqual([]);
 });

@@ -66,8 +66,9 @@ jobs:
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: { node-version: 24, package-manager-cache: false }
       - run: npm ci
-      - run: npm run test:portable
-        env: { SEED: '1' }
+      - run: npm test
+      - run: npm run campaign windows -- --native
+        if: ${{ !cancelled() }}
 
   # The results of these two jobs change without a commit, so they do not run for each push.
   audit:

@@ -103,7 +103,7 @@ ${failures.map((failure) => `- **Failed:** ${failure}\n`).join('')}
 ## Repeat the measurements
 The report needs about 27 minutes, 30 GB of disk space and an idle machine with Linux. It writes this page.
 
-<!-- not run: it takes about 27 minutes; test/compatibility/clients/benchmarks.long.test.ts runs the report with --smoke -->
+<!-- not run: it takes about 27 minutes; test/compatibility/clients/long/benchmarks.test.ts runs the report with --smoke -->
 \`\`\`sh
 npm run test:install              # Apache Kafka and its tools, once
 npm run benchmark report

@@ -4,6 +4,12 @@ import { fileURLToPath } from 'node:url';
 /** The file that Node runs to start this program: a bundle during a test run (packaging/test-program.ts), otherwise the sources. */
 export const mainFile = process.env['TEST_PROGRAM'] ?? fileURLToPath(new URL('../main.ts', import.meta.url));
 
+/**
+ * True if the test has its own network namespace: vitest.config.ts lists those files. Only such a test may listen beyond loopback, so
+ * declare it with `test.runIf(hasOwnNetwork)`.
+ */
+export const hasOwnNetwork = process.env['OWN_NETWORK'] === '1';
+
 /** For tests: runs this program as a child process, captures its output and writes to its stdin. */
 export class Program {
   /** All text that the program has written to stdout. */

@@ -2,11 +2,10 @@ import { once } from 'node:events';
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import http from 'node:http';
 import { createServer } from 'node:net';
-import { hostname, networkInterfaces, tmpdir } from 'node:os';
+import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Admin } from '@platformatic/kafka';
 import { Kafka, logLevel } from 'kafkajs';
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import { brokerMethods, clusterMethods, waitMethods } from './arguments/methods.ts';
 import { startCluster } from './index.ts';
 
@@ -161,41 +160,6 @@ test.each<[object, string]>([
   ],
 ])('startCluster(%o) is rejected before a broker starts: %s', async (options, message) => {
   await expect(startCluster(options)).rejects.toThrow(message);
-});
-
-describe('startCluster with host 0.0.0.0', () => {
-  const outside = Object.values(networkInterfaces())
-    .flat()
-    .find((each) => each?.family === 'IPv4' && !each.internal)?.address;
-  const advertisedTo = async (address: string) => {
-    const admin = new Kafka({ brokers: [address], logLevel: logLevel.NOTHING }).admin();
-    await admin.connect();
-    const { brokers } = await admin.describeCluster();
-    await admin.disconnect();
-    return brokers.map(({ host, port }) => `${host}:${port}`).sort();
-  };
-
-  test('a cluster that listens on 0.0.0.0 advertises to clients the address that they connected to', async () => {
-    await using cluster = await startCluster({ brokers: 2, host: '0.0.0.0', topics: { orders: 2 } });
-
-    expect(cluster.brokers).toEqual(cluster.ports.map((port) => `127.0.0.1:${port}`));
-    expect(await advertisedTo(cluster.brokers[0]!)).toEqual([...cluster.brokers].sort());
-    if (outside !== undefined)
-      expect(await advertisedTo(`${outside}:${cluster.ports[0]}`)).toEqual(cluster.ports.map((port) => `${outside}:${port}`).sort());
-  });
-
-  test('a cluster advertises the host of the `advertise` option, even if the brokers cannot resolve it', async () => {
-    await using cluster = await startCluster({ brokers: 2, host: '0.0.0.0', advertise: 'kafka.invalid', topics: { orders: 2 } });
-
-    const client = new Admin({ clientId: 'asking', bootstrapBrokers: cluster.brokers });
-    const { brokers } = await client.metadata({ topics: [] });
-    await client.close();
-    expect([...brokers.values()].map(({ host, port }) => `${host}:${port}`).sort()).toEqual(
-      cluster.ports.map((port) => `kafka.invalid:${port}`).sort(),
-    );
-    await cluster.produce('orders', 'replicated');
-    expect(await cluster.records('orders', { n: 1 })).toHaveLength(1);
-  });
 });
 
 test('startCluster rejects an invalid value of a broker setting', async () => {

@@ -1,7 +1,10 @@
 import { rmSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
-import { afterEach, expect, test } from 'vitest';
-import type { Program } from '#cli/testing.ts';
+import { Admin } from '@platformatic/kafka';
+import { Kafka, logLevel } from 'kafkajs';
+import { afterEach, describe, expect, test } from 'vitest';
+import { hasOwnNetwork, type Program } from '#cli/testing.ts';
+import { startCluster } from '#embed';
 import { type Address, NodeClock, NodeNetwork, SystemRandom, silentLogger } from '#platform';
 import { describeCluster } from '#protocol/apis/describe-cluster.ts';
 import { findCoordinator } from '#protocol/apis/find-coordinator.ts';
@@ -56,26 +59,54 @@ const ownAddress = Object.values(networkInterfaces())
   .flatMap((addresses) => addresses ?? [])
   .find(({ family, internal }) => family === 'IPv4' && !internal)?.address;
 
-test.skipIf(ownAddress === undefined)(
-  "a client that connects to a machine's address gets the addresses of all its brokers there (skipped without a network)",
-  async () => {
-    const [port] = (await freePorts(2)) as [number];
-    const up = start(['up', '--count=2', '--memory', '--listen=0.0.0.0', '--insecure', `--port=${port}`]);
-    await up.until('2 brokers are ready.');
-    const host = ownAddress!;
-    const byAddress = await advertisedAddresses({ host, port });
+test.runIf(hasOwnNetwork)("a client that connects to a machine's address gets the addresses of all its brokers there", async () => {
+  const [port] = (await freePorts(2)) as [number];
+  const up = start(['up', '--count=2', '--memory', '--listen=0.0.0.0', '--insecure', `--port=${port}`]);
+  await up.until('2 brokers are ready.');
+  const host = ownAddress!;
+  const byAddress = await advertisedAddresses({ host, port });
 
-    expect(byAddress['metadata']).toEqual([`${host}:${port}`, `${host}:${port + 1}`]);
-    expect(byAddress['describeCluster']).toEqual(byAddress['metadata']);
-    expect(byAddress['metadata']).toContain(byAddress['findCoordinator']![0]);
-    expect((await advertisedAddresses({ host: '127.0.0.1', port }))['metadata']).toEqual([`localhost:${port}`, `localhost:${port + 1}`]);
+  expect(byAddress['metadata']).toEqual([`${host}:${port}`, `${host}:${port + 1}`]);
+  expect(byAddress['describeCluster']).toEqual(byAddress['metadata']);
+  expect(byAddress['metadata']).toContain(byAddress['findCoordinator']![0]);
+  expect((await advertisedAddresses({ host: '127.0.0.1', port }))['metadata']).toEqual([`localhost:${port}`, `localhost:${port + 1}`]);
 
-    await http('POST', `http://${host}:${port}/create-topic`, '{"topic":"test","partitions":1}');
-    const shown = async (name: string) => (await http('GET', `http://${name}:${port}/metadata`)).body;
-    expect(await shown(host)).toBe(`{"topic_partitions":{"test":[{"partition":0,"broker":"${host}:${port}"}]}}`);
-    expect(await shown('localhost')).toBe(`{"topic_partitions":{"test":[{"partition":0,"broker":"localhost:${port}"}]}}`);
-  },
-);
+  await http('POST', `http://${host}:${port}/create-topic`, '{"topic":"test","partitions":1}');
+  const shown = async (name: string) => (await http('GET', `http://${name}:${port}/metadata`)).body;
+  expect(await shown(host)).toBe(`{"topic_partitions":{"test":[{"partition":0,"broker":"${host}:${port}"}]}}`);
+  expect(await shown('localhost')).toBe(`{"topic_partitions":{"test":[{"partition":0,"broker":"localhost:${port}"}]}}`);
+});
+
+describe.runIf(hasOwnNetwork)('startCluster with host 0.0.0.0', () => {
+  const advertisedTo = async (address: string) => {
+    const admin = new Kafka({ brokers: [address], logLevel: logLevel.NOTHING }).admin();
+    await admin.connect();
+    const { brokers } = await admin.describeCluster();
+    await admin.disconnect();
+    return brokers.map(({ host, port }) => `${host}:${port}`).sort();
+  };
+
+  test('a cluster that listens on 0.0.0.0 advertises to clients the address that they connected to', async () => {
+    await using cluster = await startCluster({ brokers: 2, host: '0.0.0.0', topics: { orders: 2 } });
+
+    expect(cluster.brokers).toEqual(cluster.ports.map((port) => `127.0.0.1:${port}`));
+    expect(await advertisedTo(cluster.brokers[0]!)).toEqual([...cluster.brokers].sort());
+    expect(await advertisedTo(`${ownAddress}:${cluster.ports[0]}`)).toEqual(cluster.ports.map((port) => `${ownAddress}:${port}`).sort());
+  });
+
+  test('a cluster advertises the host of the `advertise` option, even if the brokers cannot resolve it', async () => {
+    await using cluster = await startCluster({ brokers: 2, host: '0.0.0.0', advertise: 'kafka.invalid', topics: { orders: 2 } });
+
+    const client = new Admin({ clientId: 'asking', bootstrapBrokers: cluster.brokers });
+    const { brokers } = await client.metadata({ topics: [] });
+    await client.close();
+    expect([...brokers.values()].map(({ host, port }) => `${host}:${port}`).sort()).toEqual(
+      cluster.ports.map((port) => `kafka.invalid:${port}`).sort(),
+    );
+    await cluster.produce('orders', 'replicated');
+    expect(await cluster.records('orders', { n: 1 })).toHaveLength(1);
+  });
+});
 
 test('the environment variables of the Apache Kafka image configure a broker, including an internal and an external listener', async () => {
   const [inside, outside] = (await freePorts(2)) as [number, number];

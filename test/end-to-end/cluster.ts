@@ -32,7 +32,7 @@ export async function http(method: 'GET' | 'POST' | 'PUT', url: string, body?: s
 }
 
 async function sendWithCurl(method: string, url: string, body: string | undefined): Promise<HttpResponse> {
-  const args = ['-sS', '-X', method, '-w', '\n%{http_code}', ...(body === undefined ? [] : ['--data-binary', body]), url];
+  const args = ['-sS', '--noproxy', '*', '-X', method, '-w', '\n%{http_code}', ...(body === undefined ? [] : ['--data-binary', body]), url];
   const child = spawn('curl', args, { stdio: ['ignore', 'pipe', 'pipe'] });
   let output = '';
   let errors = '';

@@ -5,7 +5,7 @@ import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { type ISocketFactory, Kafka, logLevel } from 'kafkajs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { mainFile, Program } from '#cli/testing.ts';
+import { hasOwnNetwork, mainFile, Program } from '#cli/testing.ts';
 import { cacheDirectory } from '../compatibility/clients/installed.ts';
 import { applyExport, parseConsoleBlock } from '../support/console-block.ts';
 import { codeBlocksOf } from '../support/pages.ts';
@@ -143,12 +143,15 @@ test('a secure cluster that is restored from its backup has the record and the o
   delete variables['KAFKA_LITE_COMMAND_CONFIG'];
 });
 
-test('after a restart with --listen, the cluster still has its records, and accepts connections from other machines', async () => {
-  await startUp('listen');
+test.runIf(hasOwnNetwork)(
+  'after a restart with --listen, the cluster still has its records, and accepts connections from other machines',
+  async () => {
+    await startUp('listen');
 
-  await runBlock('elsewhere');
-  await stopUp();
-});
+    await runBlock('elsewhere');
+    await stopUp();
+  },
+);
 
 test('with --advertise, a container of Docker Desktop reaches every broker', { timeout: 120_000 }, async () => {
   // In such a container, only host.docker.internal leads to this machine, where connections arrive on loopback.

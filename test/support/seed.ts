@@ -1,2 +1,2 @@
-/** The seed for tests with random input. .ci/run sets SEED, so that a run can be repeated. Otherwise each run has a new seed. */
-export const testSeed = Number(process.env['SEED'] ?? Math.floor(Math.random() * 1_000_000));
+/** The seed for tests with random input. It is fixed, so that each run has the same result. `.ci/run --full` sets SEED to the date. */
+export const testSeed = Number(process.env['SEED'] ?? 1);

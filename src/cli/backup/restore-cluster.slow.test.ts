@@ -8,6 +8,7 @@ import { RestorePoint } from '#bucket';
 import { createTopic } from '#client';
 import { startCluster } from '#embed';
 import { type ObjectStore, openObjectStore, SimulatedWorld } from '#platform';
+import { hasOwnNetwork } from '../testing.ts';
 import { runInProcess } from '../testing-in-process.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'kafka-lite-restore-'));
@@ -166,7 +167,7 @@ test('startCluster starts from a backup at a time, and writes nothing to the buc
   await expect(startCluster({ restore: bucket })).rejects.toMatchObject({ name: 'OptionError', message: expect.stringContaining('key') });
 });
 
-test('startCluster keeps the backup of a secure cluster from other machines, and warns on this one', async () => {
+test.runIf(hasOwnNetwork)('startCluster keeps the backup of a secure cluster from other machines, and warns on this one', async () => {
   const old = new TestCluster(1, new SimulatedWorld({ seed: 1, wallStartMs: Date.now() - 60_000 }));
   await old.run(async () => {
     const authorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';

@@ -1,5 +1,3 @@
-import { once } from 'node:events';
-import { type AddressInfo, connect, createServer } from 'node:net';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { NodeClock, silentLogger } from '#platform';
 import { recordingLogger } from '#transport/testing.ts';
@@ -43,18 +41,6 @@ describe('HTTP requests from clients that are not browsers', () => {
 
   test('a client that is not a browser can omit the Content-Type header', async () => {
     expect((await postProduce({})).body).toBe('{"offset":0}');
-  });
-
-  test('an HTTP/1.0 client can omit the Host header', async () => {
-    const server = createServer((socket) => listener.handle(socket)).listen(0, '127.0.0.1');
-    await once(server, 'listening');
-    const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
-    socket.write('GET /list-topics HTTP/1.0\r\n\r\n');
-    let text = '';
-    for await (const bytes of socket) text += bytes;
-    server.close();
-
-    expect(text).toContain('{"topics":["test"]}');
   });
 });
 

@@ -83,7 +83,6 @@ install_go_clients() {
 
 install_debian_programs_and_jars() {
   for program in zsh fish; do debian_package "$program" "$program"; done
-  [ "$(uname)" != Linux ] || debian_package iproute2 ip
   [ "$(uname)" != Linux ] || debian_package nftables nft
   [ "$(uname)" != Linux ] || debian_package tini tini
   [ "$(uname)" != Linux ] || debian_package wine wine --no-install-recommends wine64
@@ -147,6 +146,7 @@ install_testcontainers() {
 # Run several functions at a time, because they mostly wait for downloads. Only the one in the foreground uses apt, which has a lock.
 install_go_clients &
 for program in kcat curl unzip; do debian_package "$program" "$program"; done
+[ "$(uname)" != Linux ] || debian_package iproute2 ip
 debian_package default-jdk-headless javac
 debian_package maven mvn
 install_java_and_python_clients &

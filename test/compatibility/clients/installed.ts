@@ -1,6 +1,5 @@
-import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 
 /** The folder of installed third-party programs, which git ignores. */
 export const cacheDirectory = join(import.meta.dirname, '.cache');
@@ -69,5 +68,6 @@ function pathIfExists(path: string): string | undefined {
 }
 
 function findOnPath(command: string): string | undefined {
-  return spawnSync(command, ['-V'], { stdio: 'ignore' }).error === undefined ? command : undefined;
+  const directories = process.env['PATH']?.split(delimiter) ?? [];
+  return directories.some((directory) => existsSync(join(directory, command))) ? command : undefined;
 }

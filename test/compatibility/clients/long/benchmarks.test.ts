@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { runAsNpm } from '../../support/shown-commands.ts';
-import { thirdParty } from './installed.ts';
-import { benchmarkCommands, findBenchmarkRule, shorten } from './short-runs.ts';
+import { runAsNpm } from '../../../support/shown-commands.ts';
+import { thirdParty } from '../installed.ts';
+import { benchmarkCommands, findBenchmarkRule, shorten } from '../short-runs.ts';
 
 describe.runIf(thirdParty.kafkaTools !== undefined)('benchmarks in docs/internals/measurements.md', { timeout: 400_000 }, () => {
   test.each(benchmarkCommands)('the benchmark command "%s" succeeds and prints its result', async (command) => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { runAsNpm } from '../../support/shown-commands.ts';
-import { campaignCommands, shorten } from './short-runs.ts';
+import { runAsNpm } from '../../../support/shown-commands.ts';
+import { campaignCommands, shorten } from '../short-runs.ts';
 
 test.each(campaignCommands)('the documented command "$command" succeeds with shorter arguments', { timeout: 200_000 }, async (rule) => {
   const ended = await runAsNpm(shorten(rule.command, rule), 190_000);

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { CopyChain } from '../chain/chain.ts';
+import { describeResult } from '../chain/verdict.ts';
 import { thirdParty } from '../installed.ts';
-import { CopyChain } from './chain.ts';
-import { describeResult } from './verdict.ts';
 
 describe.runIf(thirdParty.javaPrograms !== undefined)('copying records from topic to topic', () => {
   test('consumer groups copy 5,000 records exactly once while members join and leave and a broker is killed (T1, T6, T9)', {

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Program, runMain } from '#cli/testing.ts';
-import { BrokerProcesses } from '../../support/broker-processes.ts';
-import { KafkaProcesses } from '../../support/kafka-processes.ts';
-import { until } from '../../support/until.ts';
-import { thirdParty } from './installed.ts';
-import { type KafkaToolName, KafkaTools } from './kafka-tools.ts';
+import { BrokerProcesses } from '../../../support/broker-processes.ts';
+import { KafkaProcesses } from '../../../support/kafka-processes.ts';
+import { until } from '../../../support/until.ts';
+import { thirdParty } from '../installed.ts';
+import { type KafkaToolName, KafkaTools } from '../kafka-tools.ts';
 
 /** One partition of a consumer group, as our CLI and kafka-consumer-groups describe it. */
 interface Row {

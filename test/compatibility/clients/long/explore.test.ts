@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest';
-import { explore } from '../../support/explore-command.ts';
-import { goProgram, javaProgram, onlyInstalled, type Program } from './programs.ts';
+import { explore } from '../../../support/explore-command.ts';
+import { goProgram, javaProgram, onlyInstalled, type Program } from '../programs.ts';
 
 vi.setConfig({ testTimeout: 600_000 });
 

@@ -10,9 +10,9 @@ import {
   findPartitionsWithTwoOwners,
   findStartsBelowCommittedOffset,
   findUndeliveredValues,
-} from './checks.ts';
-import { ClientGroup, observerName, partitions } from './client-group.ts';
-import { memberPrograms } from './programs.ts';
+} from '../groups/checks.ts';
+import { ClientGroup, observerName, partitions } from '../groups/client-group.ts';
+import { memberPrograms } from '../groups/programs.ts';
 
 /**
  * Each client has its own consumer group, in which three members share twelve partitions. First, a member is killed and a new member joins.

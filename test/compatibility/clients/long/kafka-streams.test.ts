@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import kafkajs from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { KafkaClient } from '../../support/kafka-client.ts';
-import { collectOutput } from '../../support/processes.ts';
-import { until } from '../../support/until.ts';
-import { type ClusterUnderTest, startClusterUnderTest } from './cluster-under-test.ts';
-import { javaProgram, onlyInstalled } from './programs.ts';
+import { KafkaClient } from '../../../support/kafka-client.ts';
+import { collectOutput } from '../../../support/processes.ts';
+import { until } from '../../../support/until.ts';
+import { type ClusterUnderTest, startClusterUnderTest } from '../cluster-under-test.ts';
+import { javaProgram, onlyInstalled } from '../programs.ts';
 
 const partitions = 3;
 const words = ['alpha', 'beta', 'gamma', 'delta', 'epsilon', 'zeta', 'eta'];

@@ -5,14 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import kafkajs from 'kafkajs';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { BrokerProcesses } from '../../support/broker-processes.ts';
-import { KafkaClient } from '../../support/kafka-client.ts';
-import { KafkaProcesses } from '../../support/kafka-processes.ts';
-import { codeBlocksOf } from '../../support/pages.ts';
-import { collectOutput } from '../../support/processes.ts';
-import { until } from '../../support/until.ts';
-import { thirdParty } from './installed.ts';
-import { KafkaTools } from './kafka-tools.ts';
+import { BrokerProcesses } from '../../../support/broker-processes.ts';
+import { KafkaClient } from '../../../support/kafka-client.ts';
+import { KafkaProcesses } from '../../../support/kafka-processes.ts';
+import { codeBlocksOf } from '../../../support/pages.ts';
+import { collectOutput } from '../../../support/processes.ts';
+import { until } from '../../../support/until.ts';
+import { thirdParty } from '../installed.ts';
+import { KafkaTools } from '../kafka-tools.ts';
 
 const partitions = 3;
 const count = 200;
@@ -165,7 +165,7 @@ describe.runIf(thirdParty.mirrorMaker !== undefined)('MirrorMaker 2 between Apac
     timeout: 300_000,
   }, async () => {
     const [properties, command, ...others] = codeBlocksOf('docs/migration.md').filter(
-      ({ note }) => note === 'run by test/compatibility/clients/mirror-maker.long.test.ts',
+      ({ note }) => note === 'run by test/compatibility/clients/long/mirror-maker.test.ts',
     );
     expect([command!.code, others]).toEqual(['connect-mirror-maker.sh mirror.properties\n', []]);
     await prepare(theirs.bootstrap, 'shipments', 'shippers');

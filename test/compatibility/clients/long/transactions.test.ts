@@ -6,10 +6,10 @@ import { until } from '../../../support/until.ts';
 import { type ClusterUnderTest, startClusterUnderTest } from '../cluster-under-test.ts';
 import { thirdParty } from '../installed.ts';
 import type { Program } from '../programs.ts';
-import { CopierProcess } from './copier.ts';
-import { KcatReader } from './kcat-reader.ts';
-import { readsUnstableOffsets, transactionalPrograms } from './programs.ts';
-import { RemoteProducer } from './remote-producer.ts';
+import { CopierProcess } from '../transactions/copier.ts';
+import { KcatReader } from '../transactions/kcat-reader.ts';
+import { readsUnstableOffsets, transactionalPrograms } from '../transactions/programs.ts';
+import { RemoteProducer } from '../transactions/remote-producer.ts';
 
 /**
  * Tests transactions of each client with three partitions on three brokers: read_committed consumers must receive exactly the records of

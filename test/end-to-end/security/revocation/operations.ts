@@ -188,7 +188,7 @@ export const operations: readonly Operation[] = [
   },
 ];
 
-/** Routes that wait only for a leader. A test cannot delay a real one, so src/http/security/live-caller.test.ts tests them. */
+/** Routes that wait only for a leader. A test cannot delay a real one, so src/http/security/live-caller.integration.test.ts tests them. */
 export const readsThatWaitForLeader: readonly string[] = ['GET /consume', 'readRecord'];
 
 /** These APIs need ALTER on the cluster, which the users here lack. src/broker/produce/restore-records.test.ts tests their access. */

@@ -1,0 +1,20 @@
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { linksOf } from './support/links.ts';
+import { runSuccessfully } from './support/processes.ts';
+
+const root = join(import.meta.dirname, '..');
+
+test('every link in the packaged documentation has a target in the package', async () => {
+  const listing = await runSuccessfully('npm', ['pack', '--dry-run', '--ignore-scripts', '--json'], { cwd: root });
+  const [{ files }] = JSON.parse(listing) as [{ files: readonly { path: string }[] }];
+  const packed = files.map(({ path }) => path);
+  const isPacked = (target: string) => packed.some((path) => path === target || path.startsWith(`${target}/`));
+  const broken = packed
+    .filter((path) => path.endsWith('.md'))
+    .flatMap(linksOf)
+    .filter(({ to }) => !isPacked(to.replace(/\/$/, '')));
+
+  expect(packed).toContain('README.md');
+  expect(broken).toEqual([]);
+});
