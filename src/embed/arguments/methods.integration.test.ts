@@ -31,11 +31,11 @@ test.each(classes)('every public method of $name has an entry in the table', ({ 
 });
 
 test.each(classes)('every parameter of $name rejects a value of the wrong type by its name', async ({ methods, instance }) => {
-  const valid: Record<string, unknown> = { topic: 'orders', groupId: 'billing', state: 'empty', lag: 0, partition: 0 };
+  const valid: Record<string, unknown> = { topic: 'orders', groupId: 'billing', state: 'empty', lag: 0, partition: 0, test() {} };
   for (const [method, parameters] of Object.entries<object>({ ...methods.waiting, ...methods.immediate })) {
     const names = Object.keys(parameters);
     for (const [index, name] of names.entries()) {
-      for (const wrong of [null, Number.NaN, true, Symbol('wrong'), () => {}]) {
+      for (const wrong of [null, Number.NaN, true, Symbol('wrong'), name === 'test' ? {} : () => {}]) {
         const calling = call(instance(), method, ...names.slice(0, index).map((earlier) => valid[earlier]), wrong);
 
         await expect(calling).rejects.toThrow(OptionError);
