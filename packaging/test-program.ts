@@ -6,11 +6,11 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { bundle, root } from './bundle.ts';
 
-export default async function setup(): Promise<(() => void) | undefined> {
+export default async function setup(): Promise<() => void> {
   // Write the bundle into node_modules, so that the program finds its optional dependencies.
   const directory = join(root, 'node_modules', '.cache', `test-program-${process.pid}`);
   const main = join(directory, 'main.js');
-  if (process.env['TEST_PROGRAM'] === main) return undefined; // Another project of this run has bundled it.
+  if (process.env['TEST_PROGRAM'] === main) return () => {}; // Another project of this run has bundled it.
   await bundle({ main: 'src/main.ts' }, directory, { isOneFile: false });
   process.env['TEST_PROGRAM'] = main;
   return () => rmSync(directory, { recursive: true, force: true });

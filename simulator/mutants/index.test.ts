@@ -9,7 +9,9 @@ import { testCounterexamples } from './test-counterexamples.ts';
 const simulator = join(import.meta.dirname, '..');
 const read = (path: string) => readFileSync(join(simulator, path), 'utf8');
 const findSources = (pattern: string, text: string) =>
-  globSync(pattern, { cwd: simulator }).filter((path) => !path.endsWith('.test.ts') && read(path).includes(text));
+  globSync(pattern, { cwd: simulator })
+    .map((path) => path.replaceAll('\\', '/'))
+    .filter((path) => !path.endsWith('.test.ts') && read(path).includes(text));
 const catches = [...readCounterexamplePlans().values()].flatMap((plan) => plan.catches);
 const proven = new Set([...catches.map(({ mutant }) => mutant), ...Object.keys(testCounterexamples)]);
 
