@@ -1,7 +1,9 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
+import { finishSteps } from '#platform';
 import { batchesIn, buildEndTransactionMarker, type RecordBatch } from '#protocol';
 import { segmentFileName } from '../format/file-names.ts';
 import type { LogDirectory, PartitionLog } from '../index.ts';
+import { DamageScan } from '../segment/damage-scan.ts';
 import { DamagedRangeError } from '../segment/damaged-ranges.ts';
 import { batchOf, contentOf, createLog, openDirectory, readBatches, startWorld, sweepDiskSteps, textsOf, type World } from '../testing.ts';
 import { type Patch, verifyCopy } from './copies.ts';
@@ -384,6 +386,30 @@ test('a salvage aborts each transaction whose marker may be lost, even if the da
   bench.log.highWatermark = bench.log.logEndOffset;
 
   expect(await bench.readCommitted()).toEqual(['6:last']);
+});
+
+test('a repair starts again if a reader finds damage in batches that it has already copied', async () => {
+  const bench = await new Bench().write(plain());
+  const { log, world, originals } = bench;
+  const content = await contentOf(log);
+  await bench.damage(4);
+  await bench.findUnreadable();
+  const segment = log.segments.list[0]!;
+  // The repair verifies the leader epoch of each batch. At the second batch, the disk damages that batch and the next one.
+  const check = vi.spyOn(log.epochs, 'describeWrongEpoch').mockImplementation(({ baseOffset }) => {
+    if (baseOffset !== originals[1]!.baseOffset) return undefined;
+    check.mockRestore();
+    for (const index of [1, 2]) world.disk.flipBit(segment.location, index * originals[0]!.sizeInBytes + 69);
+    finishSteps(new DamageScan(segment, log.damageScan).search(0, segment.size));
+    return undefined;
+  });
+
+  const outcome = await bench.repair().catch(String);
+  while (log.segments.damagedRanges.length > 0) await bench.repair();
+  await bench.restart('the loss of its indexes');
+
+  expect(await contentOf(bench.log)).toEqual(content);
+  expect(outcome).toContain('Try again');
 });
 
 test('a power failure during a repair leaves the damaged or the repaired range, and the transaction aborted', async () => {

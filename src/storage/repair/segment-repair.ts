@@ -12,6 +12,7 @@ import { ProducerStates, readMarker } from '../producers/producer-state.ts';
 import { restoreRecentBatches } from '../producers/recent-batches.ts';
 import { DamageScan, type SegmentPart } from '../segment/damage-scan.ts';
 import {
+  ascendWithin,
   buildPlaceholder,
   type DamagedRange,
   describeOffsets,
@@ -125,6 +126,11 @@ export class SegmentRepair {
       yield;
       if (part instanceof RecordBatch) add(part.buffer);
       if (part instanceof RecordBatch || part === undefined) continue;
+      // Start again if a reader has found damage in batches that are already copied. The copy would have their offsets twice.
+      // Corrupt base offsets can also make two ranges overlap.
+      const { baseOffset, endOffset: segmentEnd, damage } = this.#segment;
+      if (part.startOffset < target.endOffset || !ascendWithin(damage.all, { startOffset: baseOffset, endOffset: segmentEnd }))
+        throw new StaleViewError('the damage has changed');
       const own = patches.filter(({ startOffset }) => includes(part, startOffset));
       const pieces = [...own, ...findUncovered(part, own).map((rest) => ({ ...rest, batches: undefined }))];
       for (const { startOffset, endOffset, batches } of pieces.sort((a, b) => Number(a.startOffset - b.startOffset))) {

@@ -91,6 +91,14 @@ export class DamagedRanges {
   }
 }
 
+/** Whether each part has offsets, lies within `bounds`, and starts at or after the end of the previous part. */
+export function ascendWithin(parts: readonly OffsetRange[], bounds: OffsetRange): boolean {
+  return parts.every(
+    ({ startOffset, endOffset }, index) =>
+      (parts[index - 1]?.endOffset ?? bounds.startOffset) <= startOffset && startOffset < endOffset && endOffset <= bounds.endOffset,
+  );
+}
+
 export function describeOffsets({ startOffset, endOffset }: OffsetRange): string {
   return `offsets ${startOffset} to ${endOffset - 1n}`;
 }
