@@ -1,3 +1,4 @@
+import { AssertionError } from 'node:assert/strict';
 import { Semaphore, sleep } from '#platform';
 import { KafkaError } from '#protocol';
 import { CorruptLogError, NoSpaceError } from '../format/errors.ts';
@@ -111,6 +112,7 @@ export class LogCleaner {
   }
 
   #reportFailure(log: PartitionLog, error: unknown): void {
+    if (error instanceof AssertionError) throw error;
     const partition = log.name;
     // Do not report an aborted compaction. A failure of the log or the data directory was already logged.
     if (error instanceof StaleViewError || log.failure || this.#host.health.failure || this.#stop.signal.aborted) return;

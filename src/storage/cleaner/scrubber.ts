@@ -1,3 +1,4 @@
+import { AssertionError } from 'node:assert/strict';
 import { type Clock, type Logger, sleep } from '#platform';
 import { CorruptLogError } from '../format/errors.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
@@ -67,6 +68,7 @@ export class Scrubber {
       try {
         return await this.#read(log, segment, offset);
       } catch (error) {
+        if (error instanceof AssertionError) throw error;
         // Ignore other errors, such as too many open files, because they are temporary. The next check reads the segment again.
         if (!(error instanceof DamagedRangeError || error instanceof CorruptLogError) || this.#stop.signal.aborted) return;
         if (!isCounted) this.corruptSegments++;

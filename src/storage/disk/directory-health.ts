@@ -1,3 +1,4 @@
+import { AssertionError } from 'node:assert/strict';
 import { DiskError, isError, type Logger } from '#platform';
 import { KafkaError } from '#protocol';
 import { CorruptLogError, FailedWriteError, NoSpaceError } from '../format/errors.ts';
@@ -85,7 +86,8 @@ export class DirectoryHealth {
     try {
       return act();
     } catch (error) {
-      throw error instanceof CorruptLogError ? error : this.handleDiskError(new FailedWriteError(path, error), path);
+      if (error instanceof CorruptLogError || error instanceof AssertionError) throw error;
+      throw this.handleDiskError(new FailedWriteError(path, error), path);
     }
   }
 
