@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import type { MetadataImage, PartitionImage } from '#metadata';
 import { listFirst } from '#notation';
 import { Backoff, backoffs, type Clock, ignoreError, type Logger, LogLimiter, Semaphore } from '#platform';
@@ -216,6 +217,7 @@ export class RangeRepairs {
     const cause = `no replica or bucket has ${describeOffsets(first)} (${first.fault})`;
     if (replacement === undefined || !this.#canReplace(log, replacement) || !log.segments.damagedRanges.includes(first))
       return mostRelevant(searches.flatMap(({ obstacles }) => obstacles)) ?? { kind: 'noCopy', cause };
+    assert(replacement !== this.#options.nodeId, `${log.name} would be discarded although no other replica can replace it (P5)`);
     // A leader first hands over to the intact replica. Otherwise its last records with acks=1 would be lost (P17).
     const { leader, isr } = this.#imageOf(log)!;
     if (leader === this.#options.nodeId && isr.includes(replacement)) return pending;

@@ -1,8 +1,9 @@
 /** Decides which batches of another copy of a log may replace damaged ones. No I/O. */
+import assert from 'node:assert/strict';
 import { batchesIn, maxOffset, minOffset, RecordBatch, recordBatchHeaderSize } from '#protocol';
 import { describeInvalidBatch } from '../format/batch-scan.ts';
 import type { EpochCache } from '../format/epoch-cache.ts';
-import type { DamagedRange, OffsetRange } from '../segment/damaged-ranges.ts';
+import { ascendWithin, type DamagedRange, type OffsetRange } from '../segment/damaged-ranges.ts';
 import { buildFiller, isFiller } from './filler.ts';
 
 /** All committed batches that a replica or the bucket has for these offsets. Only compaction may have left gaps. */
@@ -67,6 +68,19 @@ function isDamagedBatch(batch: RecordBatch, { head, originalBytes }: Wanted): bo
   const { crc, baseOffset } = new RecordBatch(head);
   const hasSameStart = head.subarray(recordBatchHeaderSize).equals(batch.buffer.subarray(recordBatchHeaderSize, head.length));
   return Number(crc === batch.crc) + Number(baseOffset === batch.baseOffset) + Number(hasSameStart) >= 2;
+}
+
+/** Whether the batches of a patch lack some of its offsets. Only a log that allows offset gaps may get such a patch. */
+export function hasOffsetGaps({ startOffset, endOffset, batches }: Patch): boolean {
+  return batches.reduce((sum, { lastOffsetDelta }) => sum + lastOffsetDelta + 1, 0) < endOffset - startOffset;
+}
+
+/** Asserts that a patch and its batches lie within one of these damaged ranges (S17). */
+export function assertFits(patch: Patch, ranges: readonly OffsetRange[]): void {
+  const isDamaged = ranges.some((range) => ascendWithin([patch], range));
+  assert(isDamaged, 'a patch would replace intact offsets (S17)');
+  const batches = patch.batches.map(({ baseOffset, lastOffset }) => ({ startOffset: baseOffset, endOffset: lastOffset + 1n }));
+  assert(ascendWithin(batches, patch), 'the batches of a patch are out of order, or outside of it (S17)');
 }
 
 /** The parts of a range that no patch covers. */

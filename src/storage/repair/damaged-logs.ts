@@ -6,7 +6,7 @@ import type { PartitionLog } from '../log/partition-log.ts';
 import { DamageScan } from '../segment/damage-scan.ts';
 import type { DamagedRange, OffsetRange } from '../segment/damaged-ranges.ts';
 import { StaleViewError } from '../segment/segment-view.ts';
-import type { Copy, Patch } from './copies.ts';
+import { assertFits, type Copy, type Patch } from './copies.ts';
 import { readCopyFromFiles } from './read-copy.ts';
 import { SegmentRepair } from './segment-repair.ts';
 
@@ -45,6 +45,7 @@ export class DamagedLogs {
 
   /** @param ranges of one segment */
   repair(log: PartitionLog, ranges: readonly DamagedRange[], patches: readonly Patch[]): Promise<void> {
+    for (const patch of patches) assertFits(patch, ranges);
     return this.#rewrite(log, ranges, (repair) => repair.replace(patches));
   }
 

@@ -1,4 +1,5 @@
 /** The batches that take the place of offsets which an operator has given up. */
+import assert from 'node:assert/strict';
 import { buildEmptyBatch, buildEndTransactionMarker, RecordBatch } from '#protocol';
 import type { EpochCache } from '../format/epoch-cache.ts';
 import type { OffsetRange } from '../segment/damaged-ranges.ts';
@@ -16,7 +17,9 @@ export function buildFiller(range: OffsetRange, epochs: EpochCache, markers: rea
   const cuts = markers.flatMap(({ offset }) => [offset, offset + 1n]);
   return splitByEpoch(range, epochs, cuts).map((part) => {
     const marker = markers.find(({ offset }) => offset === part.baseOffset);
-    return new RecordBatch(marker ? buildLostMarker(marker, part.leaderEpoch) : buildEmptyBatch({ ...part, timestamp: -1n }));
+    const batch = new RecordBatch(marker ? buildLostMarker(marker, part.leaderEpoch) : buildEmptyBatch({ ...part, timestamp: -1n }));
+    assert(isFiller(batch) && batch.lastOffset + 1n === part.endOffset, 'a filler looks like records, or leaves a gap (S20)');
+    return batch;
   });
 }
 

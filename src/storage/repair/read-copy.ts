@@ -1,4 +1,5 @@
 /** Reads batches for the repair of another replica. */
+import assert from 'node:assert/strict';
 import { type Clock, type Disk, DiskError } from '#platform';
 import { batchesIn, maxOffset, minOffset, type RecordBatch } from '#protocol';
 import { readPartitionMetadata } from '../format/partition-metadata.ts';
@@ -28,6 +29,7 @@ export async function readCopy(log: PartitionLog, wanted: OffsetRange & { readon
       const { records } = await log.read({ fetchOffset, maxBytes, upTo: minOffset(upTo, segment!.endOffset) });
       const batches = [...batchesIn(records)];
       if (batches.length === 0) return undefined;
+      assert(batches.at(-1)!.lastOffset < upTo, `a copy of ${log.name} has a batch that may be uncommitted (S17)`);
       return {
         startOffset: minOffset(fetchOffset, batches[0]!.baseOffset),
         endOffset: minOffset(end, batches.at(-1)!.lastOffset + 1n),
@@ -36,6 +38,7 @@ export async function readCopy(log: PartitionLog, wanted: OffsetRange & { readon
       };
     } catch (error) {
       if (!(error instanceof DamagedRangeError)) throw error;
+      assert(error.endOffset > fetchOffset, `a read of ${log.name} has failed for damage before its offset (S14)`);
       fetchOffset = error.endOffset;
     }
   }
@@ -60,6 +63,8 @@ export async function readCopyFromFiles(
       if (batch.baseOffset >= endOffset || bytes >= maxBytes || (bytes > 0 && damagedFrom !== undefined)) break;
       await clock.scheduler.pause();
       if (batch.baseOffset < startOffset) continue;
+      // The receiver would take a gap for compaction, and lose these offsets.
+      assert(bytes === 0 || batch.baseOffset === batches.at(-1)!.lastOffset + 1n, 'a copy of a corrupt log has a gap (S17)');
       batches.push(batch);
       bytes += batch.sizeInBytes;
     }

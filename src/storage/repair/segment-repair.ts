@@ -1,5 +1,6 @@
+import assert from 'node:assert/strict';
 import { DiskError, type Steps } from '#platform';
-import { KafkaError, RecordBatch } from '#protocol';
+import { KafkaError, maxOffset, RecordBatch } from '#protocol';
 import { SegmentCopy } from '../cleaner/segment-copy.ts';
 import { EpochCache } from '../format/epoch-cache.ts';
 import { NoSpaceError } from '../format/errors.ts';
@@ -22,7 +23,7 @@ import {
 } from '../segment/damaged-ranges.ts';
 import type { Segment } from '../segment/segment.ts';
 import { SegmentView, StaleViewError } from '../segment/segment-view.ts';
-import { findUncovered, type Patch } from './copies.ts';
+import { findUncovered, hasOffsetGaps, type Patch } from './copies.ts';
 import { buildFiller, type LostMarker, splitByEpoch } from './filler.ts';
 
 /** An index entry has 31 bits for a file position. The records of several missing segments can exceed that. */
@@ -41,6 +42,7 @@ export class SegmentRepair {
 
   /** @param ranges of one segment */
   constructor(host: LogHost, log: PartitionLog, ranges: readonly DamagedRange[], signal: AbortSignal) {
+    assert(ranges.length > 0, `a repair of ${log.name} has no damaged range (S17)`);
     const view = log.segments.view(0n);
     const segment = view.segments.find(({ damage }) => ranges.every((range) => damage.all.includes(range)));
     if (segment === undefined) throw new StaleViewError('the damage has changed');
@@ -56,9 +58,10 @@ export class SegmentRepair {
     const { startOffset, endOffset } = range;
     const { open, epochBefore } = await this.#run(this.#readUpTo(range));
     const markers = await this.#run(this.#findLostMarkers(range, open));
-    await this.replace([
-      { startOffset, endOffset, batches: buildFiller(range, this.#epochsAfter(epochBefore), markers), kind: 'given up' },
-    ]);
+    const batches = buildFiller(range, this.#epochsAfter(epochBefore), markers);
+    const patch: Patch = { startOffset, endOffset, batches, kind: 'given up' };
+    this.#assert(!hasOffsetGaps(patch), 'gives up only a part of a range (S20)');
+    await this.replace([patch]);
   }
 
   /** Offsets without a patch stay damaged. Durable when the promise resolves. */
@@ -83,7 +86,8 @@ export class SegmentRepair {
     let synced: Promise<void> | undefined;
     try {
       await this.#run(this.#write(copy, patches));
-      if (segment.damage.hasUnreplayed || patches.some(({ kind }) => kind === 'equivalent')) {
+      const replays = segment.damage.hasUnreplayed || patches.some(({ kind }) => kind === 'equivalent');
+      if (replays) {
         await this.#run(this.#replay(copy.segment));
         // Save the new state first. After the swap, a start trusts the later indexes and snapshots.
         await view.wait(() => log.syncFiles());
@@ -96,6 +100,7 @@ export class SegmentRepair {
       await view.wait(() => copy.finish(segment.createdMs));
       await view.wait(() => this.#quarantine(patches));
       view.assertCurrent();
+      this.#assertReadyToSwap(copy.segment, patches, replays);
       ({ synced } = log.replaceSegments(log.segments.view(segment.baseOffset), 1, copy.segment));
     } finally {
       if (synced === undefined) host.health.runNow(log.directory, () => copy.discard());
@@ -105,19 +110,34 @@ export class SegmentRepair {
     await log.syncFiles();
   }
 
+  /** Call this only while the view is current, because a truncation changes the damage, the indexes and the cleaned offset. */
+  #assertReadyToSwap(copy: Segment, patches: readonly Patch[], wasReplayed: boolean): void {
+    const { compaction, logStartOffset } = this.#log;
+    this.#assert(wasReplayed || !this.#segment.damage.hasUnreplayed, 'keeps producer states that lack damaged batches (S19)');
+    const isMarked = copy.damage.all.every(({ undecidedFrom }) => undecidedFrom !== undefined);
+    this.#assert(!wasReplayed || isMarked, 'has replayed across damage without marking it as undecided (S19)');
+    this.#assert(compaction.hasGaps || !patches.some(hasOffsetGaps), 'adds an offset gap that the log does not allow (S18)');
+    for (const { startOffset } of patches.filter(({ kind }) => kind === 'equivalent'))
+      this.#assert((compaction.cleanedOffset ?? 0n) <= maxOffset(startOffset, logStartOffset), 'hides old values from the cleaner (S10)');
+  }
+
   /** A patch can bring old values back. The cleaner must see them before it purges their tombstones. */
   async #prepareCompaction(patches: readonly Patch[]): Promise<void> {
     const { compaction } = this.#log;
-    for (const { kind, startOffset, endOffset, batches } of patches) {
-      const offsets = batches.reduce((sum, { lastOffsetDelta }) => sum + lastOffsetDelta + 1, 0);
-      if (!compaction.hasGaps && offsets < endOffset - startOffset) await compaction.allowOffsetGaps();
+    for (const patch of patches) {
+      const { kind, startOffset } = patch;
+      if (!compaction.hasGaps && hasOffsetGaps(patch)) await compaction.allowOffsetGaps();
       if (kind === 'equivalent' && (compaction.cleanedOffset ?? 0n) > startOffset) await compaction.saveCleanedOffset(startOffset);
     }
   }
 
   *#write(copy: SegmentCopy, patches: readonly Patch[]): Steps<void> {
     const target = copy.segment;
-    const add = (bytes: Buffer) => this.#host.health.runNow(this.#log.directory, () => copy.add(bytes));
+    const unwritten = new Set(patches);
+    const add = (bytes: Buffer) => {
+      this.#assert(new RecordBatch(bytes).baseOffset >= target.endOffset, 'writes a batch out of order (S18)');
+      this.#host.health.runNow(this.#log.directory, () => copy.add(bytes));
+    };
     // Neither a segment nor the batches before a damaged range may end with an offset gap.
     const fillUpTo = (endOffset: bigint) => {
       for (const { buffer } of buildFiller({ startOffset: target.endOffset, endOffset }, this.#epochsAfter(target.lastEpoch))) add(buffer);
@@ -133,7 +153,10 @@ export class SegmentRepair {
         throw new StaleViewError('the damage has changed');
       const own = patches.filter(({ startOffset }) => includes(part, startOffset));
       const pieces = [...own, ...findUncovered(part, own).map((rest) => ({ ...rest, batches: undefined }))];
-      for (const { startOffset, endOffset, batches } of pieces.sort((a, b) => Number(a.startOffset - b.startOffset))) {
+      pieces.sort((a, b) => Number(a.startOffset - b.startOffset));
+      this.#assert(ascendWithin(pieces, part), 'has patches that overlap, or that exceed their range (S17)');
+      for (const patch of own) unwritten.delete(patch);
+      for (const { startOffset, endOffset, batches } of pieces) {
         for (const { buffer } of batches ?? []) {
           add(buffer);
           yield;
@@ -144,11 +167,14 @@ export class SegmentRepair {
         for (const header of splitByEpoch({ startOffset, endOffset }, this.#epochsAfter(target.lastEpoch)))
           add(buildPlaceholder({ ...header, timestamp: this.#segment.maxTimestamp }));
         const evidence = own.length > 0 && { head: undefined, originalBytes: undefined };
-        target.damage.add({ ...part, ...evidence, startOffset, endOffset, from, to: target.size });
+        const isAdded = target.damage.add({ ...part, ...evidence, startOffset, endOffset, from, to: target.size });
+        this.#assert(isAdded && target.endOffset === endOffset, 'loses track of offsets that stay damaged (S18)');
         target.verifiedParts.remove(from, target.size);
       }
     }
     fillUpTo(this.#segment.endOffset);
+    this.#assert(unwritten.size === 0, 'has skipped a patch (S18)');
+    this.#assert(target.endOffset === this.#segment.endOffset, 'changes the end offset of the segment (S18)');
     this.#host.health.runNow(this.#log.directory, () => copy.write());
   }
 
@@ -171,6 +197,10 @@ export class SegmentRepair {
         yield;
       }
     }
+    this.#assert(from <= copy.baseOffset, 'replays from a snapshot that may lack the repaired batches (S19)');
+    const tail = segments.list.slice(-replayed.length);
+    const isComplete = tail.includes(this.#segment) && tail.every((segment, index) => segment === replayed[index]!.segment);
+    this.#assert(isComplete, 'has not replayed every segment up to the log end (S19)');
     for (const [range, offset] of undecided) range.undecidedFrom = offset;
     // The damaged segment stays in use until the swap, which may fail.
     for (const range of this.#segment.damage.all)
@@ -223,6 +253,9 @@ export class SegmentRepair {
       while (markers.some((marker) => marker.offset === offset)) offset++;
       markers.push({ ...transaction, type, offset });
     }
+    const isAborted = ({ producerId }: OpenTransaction) =>
+      (markers.find((marker) => marker.producerId === producerId)?.type ?? next.get(producerId)) === 'ABORT';
+    this.#assert(isKnown || affected.every(isAborted), 'lets a transaction commit whose marker may be lost (S20)');
     if (isKnown || offset < range.endOffset || range.endOffset <= logStartOffset) return markers;
     const problem = `${describeOffsets(range)} have no room to abort the ${markers.length} transactions that may have ended there`;
     throw new KafkaError('INVALID_REQUEST', `${problem}. Restore the topic, or delete the records before offset ${range.endOffset}`);
@@ -289,6 +322,11 @@ export class SegmentRepair {
   *#partsOf(segment: Segment, from = segment.baseOffset): Generator<SegmentPart> {
     for (const part of new DamageScan(segment, this.#log.damageScan).parts(segment.positionBefore(from)))
       if (part === undefined || (part instanceof RecordBatch ? part.lastOffset >= from : part.endOffset > from)) yield part;
+  }
+
+  /** @param violation completes "the repair of FILE ..." */
+  #assert(condition: boolean, violation: string): void {
+    if (!condition) assert.fail(`the repair of ${this.#segment.location} ${violation}`);
   }
 
   #run<Result>(steps: Steps<Result>): Promise<Result> {

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { DiskError, type Steps } from '#platform';
 import { KafkaError, RecordBatch, recordBatchHeaderSize } from '#protocol';
 import {
@@ -61,6 +62,7 @@ export class DamageScan {
       const end = this.#endAfter(at.position);
       const batch = this.#check(at, end);
       if (typeof batch !== 'string') {
+        assert(at.position + batch.sizeInBytes <= end.position, 'an intact batch reaches into damaged bytes (S16)');
         yield batch;
         at = { position: at.position + batch.sizeInBytes, offset: batch.lastOffset + 1n };
         continue;
@@ -103,6 +105,7 @@ export class DamageScan {
     const header = head.length < recordBatchHeaderSize ? undefined : new RecordBatch(head);
     // Prefer the length of the damaged batch to a search, which could find a batch in the value of one of its records.
     const { position: to, offset: endOffset } = (header && this.#followLength(header, start, end)) ?? (yield* this.#findIntact(start, end));
+    assert(from < to && to <= end.position && endOffset <= end.offset, `damage in ${this.#segment.location} exceeds its bounds (S16)`);
     if (endOffset <= startOffset) return undefined;
     const isOriginal = header !== undefined && to - from >= recordBatchHeaderSize && !isPlaceholder(header);
     const isSingle =

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { buildEmptyBatch, KafkaError, RecordBatch, recordBatchHeaderSize } from '#protocol';
 
 const producerIdPosition = 43;
@@ -69,6 +70,8 @@ export class DamagedRanges {
 
   /** @returns false if another reader has already reported some of these bytes */
   add(range: DamagedRange): boolean {
+    assert(range.startOffset < range.endOffset, `a damaged range has no offsets: ${range.fault} (S16)`);
+    assert(range.from < range.to || this.missing === undefined, `a segment has two ranges without bytes: ${range.fault} (S16)`);
     if (this.#all.some(({ from, to }) => from < range.to && range.from < to)) return false;
     this.#all = [...this.#all, range].sort((a, b) => a.from - b.from);
     return true;

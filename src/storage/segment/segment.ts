@@ -262,6 +262,7 @@ export class Segment implements ReadableSegment {
 
   /** Like {@link addToIndexes}, for damaged bytes. */
   addDamage(range: DamagedRange, lastEpoch: number): void {
+    assert(range.from === this.size && range.startOffset === this.endOffset, `the damage does not continue ${this.location} (S16)`);
     this.damage.add(range);
     this.size = range.to;
     this.endOffset = range.endOffset;
