@@ -1,4 +1,6 @@
-/** The object with which a waiting successor makes itself known. Its content is random, because only a change means something. */
+/**
+ * The announcement: an object that a waiting successor keeps rewriting with random bytes. Each change tells the owner that it still waits.
+ */
 import type { Bucket } from './bucket.ts';
 import { isMissingObject } from './errors.ts';
 import { announcementName } from './names.ts';
@@ -8,7 +10,10 @@ export function writeAnnouncement({ store, random }: Bucket, prefixId: string): 
   return store.put(announcementName(prefixId), [random.bytes(16)]);
 }
 
-/** @returns undefined if there is none @throws ObjectStoreError */
+/**
+ * @returns the content in hex; undefined if there is no announcement
+ * @throws ObjectStoreError
+ */
 export async function readAnnouncement({ store }: Bucket, prefixId: string): Promise<string | undefined> {
   try {
     return (await store.get(announcementName(prefixId))).toString('hex');
@@ -18,7 +23,7 @@ export async function readAnnouncement({ store }: Bucket, prefixId: string): Pro
   }
 }
 
-/** A successor that still waits writes it again. @throws ObjectStoreError */
+/** Deleting is safe, because a successor that still waits writes its announcement again. @throws ObjectStoreError */
 export function deleteAnnouncement({ store }: Bucket, prefixId: string): Promise<void> {
   return store.delete(announcementName(prefixId));
 }

@@ -7,7 +7,7 @@ import type { Extent } from './format.ts';
 export class KnownDamage {
   /** The errors, by the name of the object. */
   readonly objects = new Map<string, string>();
-  /** Describes the tiered records that an unknown entry has left without an extent. */
+  /** Describes the tiered records whose location is lost, because the entry that listed them is missing or damaged. */
   holes: readonly string[] = [];
   readonly #bucket: Bucket;
   readonly #log: Logger;
@@ -18,7 +18,7 @@ export class KnownDamage {
     this.#log = log;
   }
 
-  /** @returns whether it is new */
+  /** Records a damaged object, and logs it once. @returns whether the object is newly known as damaged */
   add(object: string, message: string): boolean {
     const isNew = !this.objects.has(object);
     if (isNew) this.#log.error({}, `the backup is damaged: ${message}`);
@@ -26,7 +26,7 @@ export class KnownDamage {
     return isNew;
   }
 
-  /** Takes the result of a sweep. Objects that were missing may be back. @returns whether one is new */
+  /** Replaces the missing objects with those that a sweep has reported. @returns whether any of them is newly missing */
   setMissing(missing: readonly string[]): boolean {
     const describe = (name: string) => `${this.#bucket.locate(name)} is missing`;
     const names = new Set(missing);
@@ -41,7 +41,7 @@ export class KnownDamage {
     return !log.extents.some(isDamaged) && findHole(log, { startOffset: log.startOffset, endOffset }) === undefined;
   }
 
-  /** Whether no unknown entry can have the only copy of the records of a log below an offset. */
+  /** Whether a log is known to be complete below an offset, even if the catalog lacks a missing or damaged entry. */
   isSelfContained({ unknownSequence }: Catalog, log: StoredLog, endOffset: bigint): boolean {
     return unknownSequence === 0 || (this.#hasListedPacks && this.isIntact(log, endOffset));
   }

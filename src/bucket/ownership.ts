@@ -1,4 +1,9 @@
-/** Decides which cluster may write to a prefix. The conditional write of each entry then excludes a second writer. */
+/**
+ * Decides which cluster may write to a prefix of the bucket; see "One writer" and "The lease" in docs/internals/bucket.md.
+ *
+ * The *owner* is the cluster that writes the entries. Each entry renews the owner's lease. A *successor* is a new cluster that waits to
+ * take over, and announces itself in the bucket. Each entry is a conditional write, so two clusters never both write the same entry.
+ */
 import { commandLine } from '#platform/command-line.ts';
 import type { Bucket } from './bucket.ts';
 import type { Catalog } from './catalog.ts';
@@ -7,32 +12,32 @@ import type { EntryHead } from './format.ts';
 import type { BackupSource, Ownership } from './source.ts';
 import { findTieredTopics } from './tiering.ts';
 
-/** An idle cluster writes an entry once per idle interval. Another cluster may take over after this many missed entries. */
+/** A successor may take over after this many idle intervals without a new entry. Even an idle owner writes one entry per interval. */
 const silentIntervals = 2.5;
-/** A lease ends earlier. The margin covers clock rates that differ, and responses on their way. */
+/** The owner's lease, in idle intervals. The margin to {@link silentIntervals} covers clock drift and responses in flight. */
 const leaseIntervals = 2;
 const announcementsPerInterval = 4;
-/** An owner looks for a successor this often. While it knows of one, it also renews its lease this often. */
+/** How often per idle interval the owner looks for a successor. While a successor waits, the owner also renews its lease this often. */
 const checksPerInterval = 2;
-/** A process counts as paused after one idle interval, but never after less than this. The time of a successor includes its requests. */
+/** A process counts as paused after a gap of one idle interval, but at least this long. A successor's gaps include its request latency. */
 const minPauseMs = { owner: 1200, successor: 2000 };
 /** A check of the bucket has failed if no attempt has succeeded within this time. */
 const checkTimeoutMs = 5000;
 const never = Number.NEGATIVE_INFINITY;
 const maxTokens = 20;
 
-/** A successor lease has this in place of a cluster id, because its cluster does not exist yet. */
+/** The cluster id in the entries of a successor lease. The successor's real cluster does not exist yet. */
 export const successorId = 'restore';
 
-/** The prefix is not available yet, but will be without an operator. */
+/** The previous owner may still be alive. Retry, because the prefix can become available without an operator. */
 export class OwnerAliveError extends BucketError {}
 
-/** How long the owner must be silent before another cluster continues its backup. */
+/** How long the owner must write no entry before a successor may take over. */
 export function takeOverDelayMs({ idleIntervalMs }: Pick<EntryHead, 'idleIntervalMs'>): number {
   return silentIntervals * idleIntervalMs;
 }
 
-/** How long no successor can take over, from the start of the write of this entry. */
+/** The length of the lease that an entry grants, measured from the start of its write. No successor can take over during the lease. */
 export function leaseMsOf({ idleIntervalMs, isReleased }: Pick<EntryHead, 'idleIntervalMs' | 'isReleased'>): number {
   return isReleased ? 0 : leaseIntervals * idleIntervalMs;
 }
@@ -42,18 +47,18 @@ export function takeOverToken({ writer, sequence }: Pick<EntryHead, 'writer' | '
   return `${writer.clusterId}:${sequence}`;
 }
 
-/** Names the writer of an entry in a sentence. */
+/** Describes the writer of an entry, for use in a message. */
 export function describeWriter({ writer }: EntryHead, ownClusterId?: string): string {
   if (writer.clusterId === successorId) return 'a broker that restores it';
   return writer.clusterId === ownClusterId ? 'another copy of this cluster' : `cluster ${writer.clusterId}`;
 }
 
-/** Whether a foreign writer has written to the prefix of a cluster after the last entry that the cluster has written or continued. */
+/** Whether the newest entry in a cluster's prefix is from a foreign writer, and is newer than the cluster's stored ownership. */
 export function isTakenOver(known: Ownership | undefined, head: EntryHead): boolean {
   return known?.prefixId === head.prefixId && head.sequence > known.sequence && !known.tokens.includes(head.writerToken);
 }
 
-/** Says why a cluster with tiered topics must not use a prefix. */
+/** Builds the error message for a cluster whose tiered records are not in the configured prefix. */
 export function explainOtherPrefix(location: string, topics: readonly string[], problem = 'is another bucket'): string {
   return (
     `the old records of ${topics.slice(0, 3).join(', ')}${topics.length > 3 ? ' and other topics' : ''} are only in the bucket of this cluster, and ${location} ${problem}. ` +
@@ -62,19 +67,19 @@ export function explainOtherPrefix(location: string, topics: readonly string[], 
   );
 }
 
-/** What a {@link Catalog} knows about the newest entry. */
+/** The fields of a {@link Catalog} that describe the newest entry. */
 interface Newest {
   readonly head: Pick<EntryHead, 'sequence' | 'isReleased' | 'idleIntervalMs'> | undefined;
   readonly unknownSequence: number;
 }
 
-/** Measures how long the newest entry of a prefix stays the same. It uses only monotonic time, because wall clocks differ. */
+/** Measures how long a prefix has had no new entry. Times are monotonic, because the wall clocks of two clusters may differ. */
 export class Silence {
   #seen = { sequence: -1, at: 0 };
 
   /**
-   * The time until the writer of the newest entry counts as gone; 0 if it does, or if it has released the prefix.
-   * An entry that cannot be read may be from anybody.
+   * Returns the time until the owner counts as dead; 0 if the owner already does, or has released the prefix. An unreadable entry also
+   * restarts the wait, because a live owner may have written it.
    */
   remainingMs(now: number, { head, unknownSequence }: Newest): number {
     const sequence = Math.max(head?.sequence ?? 0, unknownSequence);
@@ -85,11 +90,11 @@ export class Silence {
 }
 
 /**
- * The wait of a successor. Silence counts only while the successor keeps writing its announcement. These writes show that the owner could
- * have written too, and could know of the successor. Times are monotonic.
+ * Decides when a successor may take over. The owner's silence counts only while the successor keeps writing its announcement. These writes
+ * prove that the bucket works, so a live owner could renew its lease and read the announcement. Times are monotonic.
  */
 export class SuccessorWait {
-  /** Undefined while no silence counts. */
+  /** Undefined until the next successful announcement, which starts the count. */
   #silence: Silence | undefined;
   #announcedAt = never;
 
@@ -97,14 +102,14 @@ export class SuccessorWait {
     return this.#silence === undefined || now - this.#announcedAt >= idleIntervalMs / announcementsPerInterval;
   }
 
-  /** Call it when a write of the announcement has succeeded. */
+  /** Records a successful write of the announcement. */
   recordAnnouncement(now: number, idleIntervalMs: number): void {
     this.#noticePause(now, idleIntervalMs);
     this.#silence ??= new Silence();
     this.#announcedAt = now;
   }
 
-  /** Call it when a request has failed. */
+  /** Restarts the wait after a failed request, because an outage of the bucket may silence the owner too. */
   restart(): void {
     this.#silence = undefined;
   }
@@ -115,18 +120,18 @@ export class SuccessorWait {
     return (this.#silence ?? new Silence()).remainingMs(now, newest);
   }
 
-  /** A pause of this process, or a request that hangs, can hide an outage. */
+  /** Restarts the wait after a pause of this process or a hanging request. Either can hide an outage of the bucket. */
   #noticePause(now: number, idleIntervalMs: number): void {
     if (now - this.#announcedAt > Math.max(idleIntervalMs, minPauseMs.successor)) this.restart();
   }
 }
 
 /**
- * Whether a broker may acknowledge records. It may in the first two states.
- * - `uncontested`: no successor is known, so the lease does not matter.
- * - `contested`: a successor is known, but cannot take over before the lease ends.
- * - `lapsed`: a successor is known, and the lease has ended. The next entry renews it.
- * - `checking`: the broker was paused, and may have missed a successor.
+ * The lease state of one of the owner's brokers. The broker acknowledges records only in the first two states.
+ * - `uncontested`: the broker knows of no successor, so the lease does not matter.
+ * - `contested`: a successor waits, but cannot take over before the lease ends.
+ * - `lapsed`: a successor waits, and the lease has ended. The owner's next entry renews the lease.
+ * - `checking`: the broker was paused, and must look for a successor that it may have missed.
  * - `displaced`: a successor has taken over.
  */
 export type OwnerState = 'uncontested' | 'contested' | 'lapsed' | 'checking' | 'displaced';
@@ -134,23 +139,25 @@ export type OwnerState = 'uncontested' | 'contested' | 'lapsed' | 'checking' | '
 type RecordedState = Extract<OwnerState, 'uncontested' | 'contested' | 'displaced'>;
 
 /**
- * Decides the {@link OwnerState} of one broker. Times are monotonic. The shell calls {@link state} several times per idle interval, so a
- * longer gap is a pause. A *sign* of a successor is the content of its announcement, or the token of its entry.
+ * Decides the {@link OwnerState} of one broker, without I/O. Times are monotonic, in milliseconds. `LeaseKeeper` calls {@link state}
+ * several times per idle interval, so a longer gap means that the process was paused.
+ *
+ * A *check* reads the bucket to look for a *sign* of a successor. A sign is the content of an announcement, or a foreign writer's token.
  */
 export class OwnerLease {
   #idleIntervalMs: number;
   #recorded: RecordedState = 'uncontested';
   #endsAt = never;
   #lastSign: string | undefined;
-  /** Since when the bucket has worked without a new sign; undefined unless this broker expects a successor. */
+  /** When the broker last saw a new sign, or regained its lease. Undefined unless the broker expects a successor. */
   #quietSince: number | undefined;
   #awakeAt: number;
   /** The latest attempt to check the bucket. */
   #attempt = { startedAt: never, isRunning: false };
-  /** A check that no attempt has completed yet. */
+  /** The check in progress. A check stays open, across retries, until one attempt succeeds. */
   #openCheck: { readonly since: number; readonly isAfterPause: boolean } | undefined;
 
-  /** @param sign from before the start */
+  /** @param sign the announcement that the broker has read before its start, if any */
   constructor(now: number, idleIntervalMs: number, sign?: string) {
     this.#idleIntervalMs = idleIntervalMs;
     this.#awakeAt = now;
@@ -158,7 +165,7 @@ export class OwnerLease {
     if (sign !== undefined) this.#quietSince = now;
   }
 
-  /** What the metadata log should say. */
+  /** Whether a successor seems to be waiting. The controller stores this value as `Ownership.isContested`. */
   get expectsSuccessor(): boolean {
     return this.#quietSince !== undefined;
   }
@@ -170,7 +177,7 @@ export class OwnerLease {
     return this.#openCheck?.isAfterPause && !this.isBlind(now) ? 'checking' : 'uncontested';
   }
 
-  /** Whether the check of the bucket has failed, and no later attempt has succeeded. */
+  /** Whether the open check has timed out. The broker then cannot notice a successor. */
   isBlind(now: number): boolean {
     return this.#openCheck !== undefined && now - this.#openCheck.since >= checkTimeoutMs;
   }
@@ -184,25 +191,26 @@ export class OwnerLease {
     return this.expectsSuccessor && this.remainingMs(now) <= (leaseIntervals - 1 / checksPerInterval) * this.#idleIntervalMs;
   }
 
-  /** Applies the metadata. */
+  /** Applies the state and the idle interval from the metadata log. */
   configure(now: number, recorded: RecordedState, idleIntervalMs: number): void {
     if (recorded === 'contested' && this.#recorded !== 'contested') this.#quietSince = now;
-    // The successor no longer waits. If this cluster gets a prefix again, it starts without one.
+    // Stop expecting the successor, because it has taken over. If this cluster owns a prefix again, it starts as uncontested.
     if (recorded === 'displaced') this.#quietSince = undefined;
     this.#recorded = recorded;
     this.#idleIntervalMs = idleIntervalMs;
   }
 
-  /** @param endsAt the start of the last successful write, plus {@link leaseMsOf} its entry */
+  /** Extends the lease. @param endsAt the start time of the last successful write, plus {@link leaseMsOf} for that entry */
   renew(now: number, endsAt: number): void {
-    // The successor may have been unable to write too.
+    // Restart the quiet period after a lapse. The same outage may have kept the successor from announcing itself.
     if (now >= this.#endsAt && this.expectsSuccessor) this.#quietSince = now;
     this.#endsAt = endsAt;
   }
 
   /**
-   * Starts an attempt to check the bucket, if one is due. End it with {@link finishCheck} or {@link failCheck}.
-   * @returns `thorough` after a pause or a failure. A successor may have taken over by then, which only the newest entry shows
+   * Starts an attempt to check the bucket. End the attempt with {@link finishCheck} or {@link failCheck}.
+   * @returns undefined if no attempt is due. `thorough`, after a pause or a failure, means that the caller must also read the newest entry.
+   * Only that entry shows whether a successor has taken over meanwhile
    */
   startCheck(now: number): 'routine' | 'thorough' | undefined {
     const { startedAt, isRunning } = this.#attempt;
@@ -213,6 +221,7 @@ export class OwnerLease {
     return isRoutine ? 'routine' : 'thorough';
   }
 
+  /** Ends a successful attempt. Forgets a successor whose sign has not changed during 2.5 idle intervals of unbroken lease. */
   finishCheck(now: number, startedAt: number, sign: string | undefined): void {
     this.#noticePause(now);
     if (startedAt !== this.#attempt.startedAt) return;
@@ -231,7 +240,7 @@ export class OwnerLease {
     return Math.max(this.#idleIntervalMs, minPauseMs.owner);
   }
 
-  /** A pause also voids the running attempt, because its response can be from before. */
+  /** Opens a new check after a pause. Discards the running attempt, because its response may be from before the pause. */
   #noticePause(now: number): void {
     if (now - this.#awakeAt > this.#pauseMs) {
       this.#openCheck = { since: now, isAfterPause: true };
@@ -242,8 +251,8 @@ export class OwnerLease {
 }
 
 /**
- * The right of one uploader to write. Before its first entry, it stores a random token in the metadata log, and each entry repeats it. So
- * the next controller recognizes the entries of its cluster, even if a snapshot has replaced the log.
+ * The right of one uploader to write entries. Before its first entry, the uploader stores a random token in the metadata log. Each entry
+ * repeats the token. So the next controller recognizes its cluster's entries, even after a snapshot has replaced the metadata log.
  */
 export class Tenure {
   readonly #bucket: Bucket;
@@ -261,10 +270,12 @@ export class Tenure {
   }
 
   /**
-   * Checks that this cluster may write the next entry. If another one has taken over, the metadata log says so afterwards.
+   * Checks that this cluster may write the next entry. If a foreign writer has taken over, records that in the metadata log.
    * @param takeOver the value of `bucket.take.over`
    * @param backedUpAtMs see {@link Ownership.backedUpAtMs}
-   * @throws BucketError, OwnerAliveError, KafkaError
+   * @throws OwnerAliveError if this cluster must first wait for the previous writer's silence
+   * @throws BucketError if the prefix has another owner, lacks this cluster's tiered records, or has lost its entries
+   * @throws KafkaError if the metadata log cannot be read or written
    */
   async check(catalog: Catalog, takeOver: string, backedUpAtMs: number | undefined): Promise<void> {
     const { head, damage, unknownSequence } = catalog;
@@ -295,9 +306,10 @@ export class Tenure {
   }
 
   /**
-   * Call it after {@link check}, and before the first write.
-   * @returns the fields for the next entries
-   * @throws BucketError, KafkaError
+   * Stores this uploader's token in the metadata log. Call this after {@link check}, and before the first write.
+   * @returns the fields that identify the writer in the next entries
+   * @throws BucketError if there is no controller, and the newest entry is not from this cluster
+   * @throws KafkaError if the metadata log cannot be written
    */
   async begin(head: EntryHead | undefined): Promise<Pick<EntryHead, 'prefixId' | 'writerToken'>> {
     const { saveOwnership } = this.#source;
@@ -310,23 +322,27 @@ export class Tenure {
     }
     const [prefixId, writerToken] = [head?.prefixId || this.#newPrefixId, this.#token];
     if (known?.prefixId === prefixId && earlier[0] === writerToken && known.displacedBy === undefined) return { prefixId, writerToken };
-    // The write of an earlier uploader can still arrive.
+    // Keep the earlier tokens, because a write of an earlier uploader may still be in flight.
     const tokens = [...new Set([writerToken, ...(isOwn ? [head.writerToken] : []), ...earlier])].slice(0, maxTokens);
     this.#isConfirmed = false;
     await saveOwnership({ ...known, prefixId, sequence: head?.sequence ?? 0, tokens, displacedBy: undefined });
     return { prefixId, writerToken };
   }
 
-  /** Call it after each entry. After the first one, a copy of the bucket that lacks it is known to be outdated. @throws KafkaError */
+  /**
+   * Stores the sequence number of this uploader's first entry. The cluster then detects a stale copy of the bucket, which lacks that entry.
+   * Call this after each entry.
+   * @throws KafkaError if the metadata log cannot be written
+   */
   async confirm({ prefixId, sequence }: EntryHead): Promise<void> {
     if (!this.#isConfirmed) await this.#source.saveOwnership?.({ prefixId, sequence, tokens: [this.#token] });
     this.#isConfirmed = true;
   }
 
   /**
-   * A copy of the data directories has the same cluster id, and the tokens from before the copy. It also elects controllers in the same
-   * epochs, and appends metadata at the same offsets, but at other times.
-   * @param known undefined unless it is about this prefix, and not newer than the entry
+   * Whether this cluster has written an entry. The cluster id and the tokens are not enough, because a copy of the data directories has
+   * both. Such a copy can even reach the same metadata offsets and epochs. So the timestamp of the metadata batch must match too.
+   * @param known the stored ownership; undefined if that is for another prefix, or is newer than the entry
    */
   async #isOwnEntry({ writer, writerToken }: EntryHead, known: Ownership | undefined): Promise<boolean> {
     const source = this.#source;
@@ -334,7 +350,7 @@ export class Tenure {
     if (writer.clusterId === successorId) return hasToken;
     if (writer.clusterId !== source.clusterId || writer.metadataOffset > source.image().offset) return false;
     const batch = await source.findMetadataBatch(writer.metadataOffset);
-    // A snapshot has replaced the batch. A copy that was locked out must not displace its original after that.
+    // Fall back to the token if a snapshot has replaced the batch. Exclude a displaced cluster, which may be a copy with the same token.
     if (batch === undefined || batch.baseOffset > writer.metadataOffset) return hasToken && known.displacedBy === undefined;
     return batch.leaderEpoch === writer.metadataEpoch && batch.appendTimestamp === writer.metadataTimeMs;
   }

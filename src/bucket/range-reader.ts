@@ -13,8 +13,8 @@ export class RangeReader {
   }
 
   /**
-   * Returns the intact extents with offsets of the range, from the newest log of the partition first. Closed logs count too, because the
-   * damage stops a new upload. The caller must compare the leader epochs.
+   * Yields the intact extents that overlap with a range, from the partition's newest log in the bucket first. Also searches closed logs,
+   * because the damage blocks the upload of a new log. The caller must compare the leader epochs.
    * @throws ObjectStoreError, BucketError
    */
   async *read(range: PartitionId & OffsetRange): AsyncGenerator<OffsetRange & { readonly records: Buffer }> {

@@ -12,7 +12,9 @@ import { decodeSnapshot, metadataPartition } from './metadata-log.ts';
 import { expiringName } from './names.ts';
 import { OpenTransactions } from './open-transactions.ts';
 
-/** A restore that was killed delays deletions for this long. */
+/**
+ * The length of a restore's lease, which stops the owner from deleting objects. A killed restore delays deletions for at most this long.
+ */
 const leaseMs = 30 * 60_000;
 const leaseTimeoutMs = 5000;
 /** Limits the memory of one running read of a partition. */
@@ -67,7 +69,7 @@ export class DamagedPointError extends DamagedBackupError {
   }
 }
 
-/** Finds and reads restore points. It writes nothing but its lease. Methods throw ObjectStoreError and BucketError. */
+/** Finds and reads restore points. Writes only its lease to the bucket. The methods throw ObjectStoreError and BucketError. */
 export class RestoreSource {
   readonly bucket: Bucket;
   /** Describes the damaged entries that a search for a point has skipped. */
@@ -76,8 +78,10 @@ export class RestoreSource {
   #lease: Lease | undefined;
 
   /**
-   * @param options.takesLease whether to keep a running cluster from deleting objects until {@link close}. Without a lease, or if the bucket
-   * accepts none, a read fails if its point expires meanwhile
+   * Loads the catalog of a bucket.
+   * @param options.takesLease whether to take a lease, which stops the owner from deleting objects until {@link close}. A read-only bucket
+   * grants no lease. Without a lease, a read fails if its restore point expires meanwhile
+   * @throws ObjectStoreError, BucketError
    */
   static async open(bucket: Bucket, { takesLease }: { readonly takesLease: boolean }): Promise<RestoreSource> {
     const lease = takesLease && (await bucket.findHead()) > 0 ? await takeLease(bucket) : undefined;
@@ -201,7 +205,7 @@ export class RestoreSource {
     return undefined;
   }
 
-  /** Renews the lease if it is due. Only callers that read from the bucket directly need this. */
+  /** Renews the lease if that is due. Call this regularly if you read from the bucket directly, instead of through this class. */
   async renewLease(): Promise<void> {
     const old = this.#lease;
     if (old === undefined || this.bucket.clock.now() < old.renewAtMs) return;
@@ -364,10 +368,10 @@ interface Lease {
   renewAtMs: number;
 }
 
-/** @returns undefined if the bucket accepts no writes. Reading must not depend on them */
+/** Writes a lease object. @returns undefined if the write fails or times out, because a restore must work with a read-only bucket */
 async function takeLease({ store, clock, random }: Bucket): Promise<Lease | undefined> {
   const name = expiringName('leases', clock.now() + leaseMs, random.bytes(8));
-  // A store does not repeat a conditional write.
+  // Use a conditional write, because the store does not retry those. A read-only bucket then fails fast.
   const written = store.put(name, [Buffer.from('A restore is running.\n')], { ifAbsent: true });
   const lease = written.then(() => ({ name, renewAtMs: clock.now() + leaseMs / 3 }), ignoreError);
   return resultWithin(clock, leaseTimeoutMs, lease);

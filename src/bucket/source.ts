@@ -3,16 +3,16 @@ import type { MetadataImage } from '#metadata';
 import type { ErrorName } from '#protocol';
 import type { EntryHead } from './format.ts';
 
-/** What a cluster stores about its prefix. */
+/** A cluster's record of the prefix that it owns. The metadata log stores it in the config `bucket.ownership`. */
 export interface Ownership {
   readonly prefixId: string;
   /** The prefix has at least this many entries. */
   readonly sequence: number;
-  /** The writers of this cluster that may have written the newest entry. */
+  /** The tokens of this cluster's uploaders that may have written the newest entry. */
   readonly tokens: readonly string[];
   /** Describes the cluster that has taken over the prefix. */
   readonly displacedBy?: string | undefined;
-  /** With `displacedBy`, if known: the bucket has all records from before this wall-clock time. */
+  /** The bucket has all of this cluster's records from before this wall-clock time. Set only with `displacedBy`, and only if known. */
   readonly backedUpAtMs?: number | undefined;
   /** Whether a successor has announced itself. */
   readonly isContested?: boolean | undefined;

@@ -1,4 +1,4 @@
-/** The successor lease: ownership of a prefix before its cluster exists, for `--restore-if-empty`. */
+/** The successor lease: a broker with `--restore-if-empty` owns the prefix during its restore, before the new cluster exists. */
 import type { Bucket } from './bucket.ts';
 import type { Entry, EntryHead } from './format.ts';
 import { successorId } from './ownership.ts';
@@ -11,13 +11,18 @@ type Owner = Pick<EntryHead, 'writer' | 'writerToken'>;
 /** The fields that a lease entry repeats from the previous entry. */
 export type LeaseBase = Omit<EntryHead, keyof typeof noChanges | 'writer' | 'writerToken' | 'writtenAtMs' | 'isReleased'>;
 
-/** The entry before the first one. The settings are placeholders until the new cluster writes. */
+/** Returns the base for the first entry of an empty prefix. The settings are placeholders until the new cluster writes its own entry. */
 export function emptyLeaseBase(prefixId: string, idleIntervalMs: number): LeaseBase {
   const points = { latestPoint: { sequence: 0, timeMs: 0 }, oldestSequence: 0, timeMs: 0, retentionMs: 0 };
   return { sequence: 0, prefixId, idleIntervalMs, ...points, topicDefaults: [], isSecure: false, offsetsRetentionMinutes: 0 };
 }
 
-/** Writes an entry without changes, which shows that its writer is alive. @returns false if somebody else has written that entry */
+/**
+ * Takes or renews the lease, by writing the next entry without changes.
+ * @param releaseTo releases the prefix instead, in the name of this owner
+ * @returns false if another writer has already written that entry
+ * @throws ObjectStoreError
+ */
 export function writeSuccessorLease(bucket: Bucket, previous: LeaseBase, writerToken: string, releaseTo?: Owner): Promise<boolean> {
   const [sequence, writtenAtMs] = [previous.sequence + 1, bucket.clock.now()];
   const owner = { writer: releaseTo?.writer ?? writer, writerToken: releaseTo?.writerToken ?? writerToken };
@@ -27,8 +32,9 @@ export function writeSuccessorLease(bucket: Bucket, previous: LeaseBase, writerT
 
 /**
  * Renews or releases a successor lease.
- * @param releaseTo the owner before the lease. No successor has served, so it may continue
- * @returns false if the lease is lost
+ * @param releaseTo the previous owner. That cluster may continue its backup, because the successor has accepted no records
+ * @returns false if another writer has taken over
+ * @throws ObjectStoreError, BucketError
  */
 export async function renewSuccessorLease(bucket: Bucket, writerToken: string, releaseTo?: Owner): Promise<boolean> {
   for (;;) {

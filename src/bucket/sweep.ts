@@ -36,7 +36,8 @@ export async function sweep(
   const isAbandoned = ({ name }: StoredObject) => (numberOf(name) ?? 0) <= nowMs;
   const probes = (await Array.fromAsync(store.list(folders.probes))).filter(isAbandoned);
   await clock.scheduler.forEach(probes, ({ name }) => store.delete(name), { parallel: parallelDeletions });
-  // A restore takes its lease before it reads the catalog. So a later lease cannot need anything that `needed` lacks.
+  // Delete no part of the backup while a restore holds a lease. A lease that appears after this listing is no risk.
+  // That restore reads the catalog after taking its lease, so the restore needs only objects in `needed`.
   for await (const { name } of store.list(folders.leases)) {
     const expiresAtMs = numberOf(name);
     if (expiresAtMs !== undefined && expiresAtMs > nowMs) return [...missing];

@@ -8,8 +8,8 @@ import type { PackWriter } from './pack-writer.ts';
 import type { BackupSource, CutPartition } from './source.ts';
 
 /**
- * Uploads the extents of damaged packs again while the leader still has their records. A tiered log cannot be replaced by a new one, and local
- * retention would delete the last intact copy.
+ * Uploads the extents of damaged packs again, while the leader still has their records. Local retention would soon delete that last intact
+ * copy. The uploader cannot start a new log instead, because only the bucket has the older records.
  * @param log must have the same history as the partition
  */
 export async function repairTieredLog(
@@ -20,7 +20,7 @@ export async function repairTieredLog(
   const localStart = partition.tiering?.remote?.endOffset ?? partition.startOffset;
   for (const extent of log.extents.slice(extentIndexOf(log, localStart))) {
     if (!damagedPacks.has(extent.object) || extent.baseOffset < localStart) continue;
-    // The next round tries again.
+    // Ignore a failed fetch, because the next upload round retries.
     const records = await fetchExtent(log, extent, partition, source).catch(ignoreError);
     if (records === undefined) return;
     await packs.add(extent, records);

@@ -206,14 +206,15 @@ export class Uploader {
     const cut = await source.takeCut();
     this.#cut = cut;
     this.#hasServed ||= cut.isServing;
-    // Another entry would take the prefix back, while the last brokers are stopping.
+    // Write no entry after a release, unless there are new records. An entry would take the prefix back while the last brokers stop.
     if (this.#isReleased && cut.partitions.every((each) => each.endOffset <= (catalog.openLog(each)?.endOffset ?? 0n))) return [];
     if (!this.#isProbed) await bucket.probe();
     this.#isProbed = true;
     const isRenewalDue = () => cut.isServing && this.#options.lease?.isRenewalDue === true;
     if (this.#signature === undefined) {
       this.#signature = await this.#tenure.begin(catalog.head);
-      // Renew with an empty entry first, because the packs after an outage can be slow or fail. A take-over needs its changes in its first entry.
+      // Renew the lease with an empty entry first, because uploading the packs after an outage can be slow or fail.
+      // Skip this for a takeover, whose first entry must contain its changes.
       const isContinued = catalog.head?.writer.clusterId === source.clusterId && settings().takeOver !== takeOverToken(catalog.head);
       if (isContinued && isRenewalDue()) await this.#commit('backup');
     }
@@ -322,7 +323,8 @@ export class Uploader {
     const catalog = this.#catalog!;
     this.#closed.signal.throwIfAborted();
     const startedAt = await entry.commit({ ...head, retentionNowMs: retentionNow() }, problems);
-    // After the lease, the write alone proves nothing: the entry of a successor with this number may have expired already.
+    // If the lease has ended, check that this entry is the newest. The conditional write alone does not prove that.
+    // A successor may have written the same sequence number, and deleted that entry since.
     if (bucket.clock.elapsed() >= this.#leaseEndsAt && !isReleased && (await bucket.findHead()) > entry.sequence)
       throw new EntryConflictError(`entry ${entry.sequence} is not the newest`);
     this.#leaseEndsAt = startedAt + leaseMsOf(head);

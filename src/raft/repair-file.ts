@@ -6,11 +6,11 @@ import type { EpochEnd, FormationState } from './types.ts';
 
 /** Progress of the repair of a corrupt metadata log. Stored on disk, so that the repair continues after a restart. */
 export interface RepairState {
-  /** This broker's epoch, and the end offset of its flushed log, when the corruption was found. See repair.ts. */
+  /** This broker's epoch and flushed offset at the time when it found the corruption; see `isRepaired`. */
   readonly repairTarget: EpochEnd;
-  /** Whether the corrupt log must still be renamed. */
+  /** Whether the broker must still move the corrupt log to the quarantine. */
   readonly settingAside: boolean;
-  /** Content of `formation.json`. That file is renamed together with the corrupt log, so it must be written again. */
+  /** The content of `formation.json`. The broker must write that file again, because the file moves to the quarantine with the log. */
   readonly formation: FormationState | undefined;
 }
 
@@ -33,7 +33,10 @@ export function readRepair(disk: Disk, root: string): RepairState | undefined {
   };
 }
 
-/** Writes `metadata-repair.json`, or deletes the file if `repair` is undefined. The change is durable when the promise resolves. */
+/**
+ * Writes `metadata-repair.json`, or deletes the file if `repair` is undefined. The change is durable when the promise resolves.
+ * @throws DiskError
+ */
 export async function writeRepair(disk: Disk, root: string, repair: RepairState | undefined): Promise<void> {
   if (repair === undefined) {
     await removeFile(disk, root, ownFiles.metadataRepair);

@@ -1,6 +1,6 @@
 import type { EpochEnd, LogView } from './types.ts';
 
-/** State of the current leader, from its last response. */
+/** The state of the current leader, from its last Fetch response. */
 export interface LeaderStatus {
   readonly epoch: number;
   readonly highWatermark: bigint;
@@ -9,15 +9,15 @@ export interface LeaderStatus {
 }
 
 /**
- * Whether the repair of a corrupt log is complete. A repaired log contains all records that this node had acknowledged before its log
- * became corrupt. Three conditions must hold:
+ * Whether the repair of a corrupt metadata log is complete, so that this node may vote again (R13). The log must again have every record
+ * that this node had acknowledged. Three conditions ensure that:
  *
  * - The local high watermark has reached the leader's high watermark.
- * - A record of the current leader's epoch is committed locally, so no record of earlier leaders is missing.
- * - If the leader's epoch is the same as before the corruption, the log is at least as long as before, or contains the leader's whole log.
+ * - The local log has a committed record of the leader's epoch. So the log lacks no record of earlier leaders.
+ * - The leader's epoch is later than the corruption, or the log has regained its old length, or the leader has no more records.
  *
- * For the proof see docs/internals/raft.md, "Repair".
- * @param repairTarget this node's epoch and the end of its flushed log when the corruption was found
+ * For the proof, see "Repair" in docs/internals/raft.md.
+ * @param repairTarget this node's epoch and flushed offset at the time when it found the corruption
  * @param highWatermark the local high watermark; all records below it are flushed
  */
 export function isRepaired(repairTarget: EpochEnd, log: LogView, highWatermark: bigint, leader: LeaderStatus): boolean {

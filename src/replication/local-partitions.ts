@@ -61,7 +61,7 @@ export class LocalPartitions {
     return this.#byTopic.get(topic)?.get(index);
   }
 
-  /** See {@link Partition.hasLostLease}. This broker must not name itself as the leader of such a partition. */
+  /** See {@link Partition.hasLostLease}. If true, Metadata and FindCoordinator responses should not name this broker as the leader. */
   hasLostLease(topic: string, index: number): boolean {
     return this.replica(topic, index)?.hasLostLease ?? false;
   }

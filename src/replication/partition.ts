@@ -147,8 +147,9 @@ export class Partition {
   }
 
   /**
-   * Whether this broker leads the partition, but hears neither from the controller nor from all in-sync followers. It then cannot commit
-   * records, and another broker may lead already. It refuses writes, so that clients look elsewhere. Reads continue.
+   * Whether this leader has lost its lease: it hears neither from the controller nor from all in-sync followers. Such a leader cannot
+   * commit records, and another broker may already have replaced it. The leader rejects writes, so that producers refresh their metadata.
+   * Reads continue.
    */
   get hasLostLease(): boolean {
     const leader = this.#leader;
@@ -337,7 +338,7 @@ export class Partition {
   ): AppendResult | Promise<AppendResult> {
     this.checkLeader();
     const append = () => this.append(records, acks, timeoutMs);
-    // The verification would fail with an error after which the producer retries here, instead of looking for the new leader.
+    // Check the lease before the verification. A failed verification would make the producer retry here, instead of finding the new leader.
     if (this.hasLostLease) throw this.#lostLeaseError();
     const batch = records instanceof RecordBatch ? records : new RecordBatch(records);
     return this.#writes().transactional.append(batch, verification, this.#now(), append);
@@ -743,7 +744,7 @@ export class Partition {
     if (this.#trust.state === 'unverified leader' && offset > this.#leader!.startOffset && this.#leader!.awaitsFirstFetch(this.#now()))
       return;
     log.highWatermark = offset;
-    // Ask again, because the broker may have been paused since the append.
+    // Check again whether this broker may acknowledge. The bucket's lease may have ended during a pause since the append (B17).
     const readOnly = this.hasWaitingProducers ? this.acknowledgementRefusal : undefined;
     if (readOnly !== undefined) this.#writes().producers.fail(new KafkaError('NOT_ENOUGH_REPLICAS_AFTER_APPEND', readOnly));
     this.#createdWrites?.producers.release(offset);

@@ -28,14 +28,14 @@ export interface PartitionRange extends OffsetRange {
   readonly partition: number;
 }
 
-/** The fields are those of ReadIntactBatches. */
+/** A ReadIntactBatches request. */
 type WantedRange = PartitionRange & { readonly isCommitted: boolean };
 type ReplicaCopy = Copy & { readonly intactEndOffset: bigint };
 
-/** The other copies of a log. A method throws if it is unknown what the source has. */
+/** The sources for a repair: the other replicas and the bucket. A method throws if its source is unavailable, and may have a copy. */
 export interface CopySources {
   readReplica(brokerId: number, wanted: WantedRange): Promise<ReplicaCopy>;
-  /** Returns what each history of the partition has of the range. */
+  /** Yields the bucket's batches for the range. The bucket may have several histories of the partition. */
   readBucket(wanted: PartitionRange): AsyncIterable<Omit<Copy, 'purgedOffset'>> | readonly [];
 }
 
@@ -49,7 +49,7 @@ export interface RangeRepairsOptions {
   readonly image: () => MetadataImage | undefined;
 }
 
-/** What to do about each kind of obstacle, the most relevant first. Only the last one may suggest a loss. */
+/** The operator's remedy for each kind of obstacle, the most relevant first. Only `noCopy` may advise giving up records. */
 const remedies = {
   filledDisk: 'Free some space, or raise the quota of the data directory',
   failed: 'Fix that: the broker keeps retrying',
@@ -72,17 +72,17 @@ function mostRelevant(obstacles: readonly Obstacle[]): Obstacle | undefined {
   return Object.keys(remedies).flatMap((kind) => obstacles.filter((obstacle) => obstacle.kind === kind))[0];
 }
 
-/** What the sources have of a damaged range. */
+/** The result of asking all sources for one damaged range. */
 interface Search {
   readonly patches: Patch[];
   bytes: number;
-  /** The sources that have not said what they have, or whose copy was refused. */
+  /** Describes the sources that have not responded, or whose copy was refused. */
   readonly obstacles: Obstacle[];
-  /** An eligible replica without known damage whose log cannot patch this one, but can replace it. */
+  /** The id of a broker from which this replica can copy the whole log, if patching is impossible. That broker knows of no damage. */
   replacement?: number;
 }
 
-/** Repairs the damaged ranges of this broker's replicas from the other replicas and the bucket, and serves their repairs. */
+/** Repairs the damaged ranges of this broker's replicas, from the other replicas and the bucket. Also serves copies to other brokers. */
 export class RangeRepairs {
   readonly #options: RangeRepairsOptions;
   readonly #work = new Semaphore(1);
@@ -95,7 +95,7 @@ export class RangeRepairs {
     this.#warnings = new LogLimiter(options.clock, { intervalMs: 60_000 });
   }
 
-  /** Names the damaged ranges; undefined if there are none. */
+  /** Describes the damaged ranges and the most relevant remedy for the operator; undefined if there is no damage. */
   describe(): string | undefined {
     const ranges = this.list();
     const obstacle = mostRelevant(ranges);
@@ -126,7 +126,11 @@ export class RangeRepairs {
     }
   }
 
-  /** ReadIntactBatches. A corrupt log is searched too, even in quarantine, because it may have the only copy. @throws KafkaError */
+  /**
+   * Handles ReadIntactBatches. Also searches corrupt and quarantined logs, because they may have the only copy.
+   * @throws KafkaError UNKNOWN_TOPIC_ID, or the errors of {@link readCopy}
+   * @throws DiskError if a search fails for a transient reason
+   */
   async read(wanted: WantedRange): Promise<ReplicaCopy> {
     const { logDirectory, image } = this.#options;
     const topic = image()?.topics.byId(wanted.topicId);
@@ -136,7 +140,7 @@ export class RangeRepairs {
     const isUsable = log?.topicId === topic.id && log.failure === undefined;
     let copy = isUsable ? await readCopy(log, wanted) : undefined;
     if (copy === undefined && wanted.isCommitted) {
-      // A directory that is kept has another history.
+      // Skip the items with `keptFor`, because their records are from another history of the partition.
       const quarantined = logDirectory.quarantine.items.filter(({ partition, keptFor }) => partition === name && keptFor === undefined);
       const failed = isUsable ? [] : [`${logDirectory.path}/${name}`];
       copy = await logDirectory.damagedLogs.searchFiles([...failed, ...quarantined.map(({ path }) => path)], wanted);
@@ -145,7 +149,11 @@ export class RangeRepairs {
     return { ...(copy ?? noCopy), intactEndOffset: isIntact ? log.logEndOffset : -1n };
   }
 
-  /** GiveUpRange. Followers with the same damage then get the empty batches as their repair. @throws KafkaError */
+  /**
+   * Handles GiveUpRange on the leader, after a last search for a copy. Followers with the same damage then copy the empty batches.
+   * @throws KafkaError INVALID_REQUEST if the damage has changed or a copy exists; REPLICA_NOT_AVAILABLE if a live source cannot be read
+   * @throws the errors of `Partition.checkLeader` and `DamagedLogs.giveUp`
+   */
   giveUp(request: PartitionRange & { readonly leaderEpoch: number }): Promise<void> {
     const { logDirectory, partitions, logger } = this.#options;
     const changed = () => new KafkaError('INVALID_REQUEST', 'the damage has changed, or a copy was found. Run the command again');
@@ -197,11 +205,11 @@ export class RangeRepairs {
     if (isOpen) log.producers.stopWaitingForRepair();
   }
 
-  /** @returns why nothing was repaired */
+  /** Makes one attempt to repair the ranges of a segment. @returns the obstacle if the attempt has changed nothing */
   async #repairSegment(log: PartitionLog, ranges: readonly DamagedRange[]): Promise<Obstacle | undefined> {
     const first = ranges[0]!;
     if (first.endOffset <= log.logStartOffset) {
-      // These records were deleted, so nothing is lost.
+      // Give up a range below the log start offset without an operator. Its records are deleted, so nothing is lost.
       await this.#options.logDirectory.damagedLogs.giveUp(log, first);
       return undefined;
     }
@@ -218,7 +226,7 @@ export class RangeRepairs {
     if (replacement === undefined || !this.#canReplace(log, replacement) || !log.segments.damagedRanges.includes(first))
       return mostRelevant(searches.flatMap(({ obstacles }) => obstacles)) ?? { kind: 'noCopy', cause };
     assert(replacement !== this.#options.nodeId, `${log.name} would be discarded although no other replica can replace it (P5)`);
-    // A leader first hands over to the intact replica. Otherwise its last records with acks=1 would be lost (P17).
+    // As the leader, wait for the handover to the intact replica. Discarding the log now would lose its last acks=1 records (P17).
     const { leader, isr } = this.#imageOf(log)!;
     if (leader === this.#options.nodeId && isr.includes(replacement)) return pending;
     log.markCorrupt(new CorruptLogError(log.directory, `${first.fault}. No copy fits into this log: copying the whole log again`));
@@ -232,7 +240,7 @@ export class RangeRepairs {
     partitions.replica(log.topic, log.partition)?.changes.notifyAll();
   }
 
-  /** Asks each source for the offsets that the earlier ones lack. */
+  /** Asks the leader, the other replicas and then the bucket. Each request covers only the offsets that still lack a patch. */
   async #search(log: PartitionLog, range: DamagedRange): Promise<Search> {
     const { nodeId, copies, image } = this.#options;
     const { topicId, partition, epochs, compaction } = log;
@@ -240,7 +248,8 @@ export class RangeRepairs {
     const state = this.#imageOf(log);
     if (copies === undefined || state === undefined) return search;
     const replica = this.#options.partitions.replica(log.topic, partition)!;
-    // A leader commits all its records. Its high watermark cannot show that while the damage stops its followers.
+    // On the leader, treat every range as committed, because a leader never truncates its log.
+    // The high watermark may be stuck below the range, because the followers cannot fetch past the damage.
     const isCommitted = range.endOffset <= log.highWatermark || state.leader === nodeId;
     if (!isCommitted) search.obstacles.push(pending);
     const missing = () => (search.bytes < maxPatchBytes ? findUncovered(range, search.patches) : []);
@@ -256,7 +265,7 @@ export class RangeRepairs {
       if (patches.length > 0) search.bytes += copy.records.length;
       return patches.length > 0;
     };
-    // Missing segments would take many rewrites, and may not fit into one segment. A follower copies the log instead.
+    // On a follower, prefer copying the whole log to patching large missing segments. Patching takes many rewrites, and may exceed 2 GiB.
     const isTooLarge = () => range.from === range.to && search.bytes >= maxPatchBytes && state.leader !== nodeId;
     const askReplica = async (brokerId: number) => {
       for (let { startOffset, endOffset } of missing()) {
@@ -272,7 +281,7 @@ export class RangeRepairs {
     };
     const askBucket = async () => {
       for await (const copy of copies.readBucket({ topicId, partition, ...missing()[0]!, endOffset: range.endOffset })) {
-        // Another replica may have purged tombstones before it was uploaded.
+        // With several replicas, assume purged tombstones, because the upload may be from a replica that was compacted further.
         accept('the bucket', { ...copy, purgedOffset: state.replicas.length > 1 ? copy.endOffset : 0n });
         if (missing().length === 0) return;
       }
@@ -291,7 +300,7 @@ export class RangeRepairs {
     return isTooLarge() && search.replacement !== undefined ? { ...search, patches: [] } : search;
   }
 
-  /** Whether a broker has all committed records, so that the partition has a leader without this log. */
+  /** Whether a live broker has all committed records, so that the partition keeps a leader if this replica discards its log. */
   #canReplace(log: PartitionLog, brokerId: number): boolean {
     const { nodeId, image } = this.#options;
     const state = this.#imageOf(log);
@@ -299,7 +308,7 @@ export class RangeRepairs {
     return state.leader === nodeId ? [...state.isr, ...state.elr].includes(brokerId) : state.leader === brokerId;
   }
 
-  /** Undefined unless the log belongs to an open replica. */
+  /** Returns the metadata of a log's partition; undefined unless the log belongs to an open replica. */
   #imageOf(log: PartitionLog): PartitionImage | undefined {
     const { partitions, image } = this.#options;
     const replica = partitions.replica(log.topic, log.partition);

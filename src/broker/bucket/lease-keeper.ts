@@ -37,8 +37,8 @@ export interface LeaseKeeperOptions {
 }
 
 /**
- * The shell of a broker's {@link OwnerLease}. Each broker looks for a successor itself, because a leader can acknowledge records without a
- * controller. Only the controller writes entries, so the others ask it for the lease.
+ * Does the I/O for a broker's {@link OwnerLease}. Each broker looks for a successor itself, because a partition leader can acknowledge
+ * records without a controller. Only the controller writes entries, so the other brokers ask the controller how long the lease lasts.
  */
 export class LeaseKeeper {
   readonly #options: LeaseKeeperOptions;
@@ -47,22 +47,22 @@ export class LeaseKeeper {
   #known: Ownership | undefined;
   #timer: Timer | undefined;
   #loggedState: OwnerState = 'uncontested';
-  /** How far two other clocks are ahead of the monotonic one. */
+  /** How far the wall clock and `Clock.elapsed` are ahead of the monotonic clock. */
   #ahead = { wallMs: Number.NEGATIVE_INFINITY, elapsedMs: 0 };
 
-  /** @param announcement as read just before the start */
+  /** @param announcement the announcement that the broker has read just before its start, if any */
   constructor(options: LeaseKeeperOptions, announcement: string | undefined) {
     this.#options = options;
     this.#lease = new OwnerLease(this.#now(), options.idleIntervalMs(), announcement);
     this.#scheduleTick();
   }
 
-  /** Why this broker must not acknowledge a record at this instant. A displacement has its own message. */
+  /** Why this broker must not acknowledge a record right now; undefined if it may. `BackupService` reports the state `displaced` itself. */
   get refusal(): string | undefined {
     return refusals[this.#lease.state(this.#now())];
   }
 
-  /** Everyone may read it. */
+  /** A warning for `/readyz`. The text must contain no secrets, because unauthenticated clients can read it. */
   get trouble(): string | undefined {
     return this.#lease.isBlind(this.#now()) ? 'this broker cannot read its bucket, so it would not notice a successor' : undefined;
   }
@@ -75,12 +75,12 @@ export class LeaseKeeper {
     return this.#lease.isRenewalDue(this.#now());
   }
 
-  /** @param endsAt by `Clock.elapsed` */
+  /** Extends the lease. @param endsAt a time of `Clock.elapsed` */
   renew(endsAt: number): void {
     this.#lease.renew(this.#now(), endsAt);
   }
 
-  /** Call it after each change of the metadata. */
+  /** Applies the stored ownership. Call this after each change of the metadata. */
   update(known: Ownership | undefined, isDisplaced: boolean): void {
     this.#known = known;
     const recorded = isDisplaced ? 'displaced' : known?.isContested ? 'contested' : 'uncontested';
@@ -95,7 +95,10 @@ export class LeaseKeeper {
     return this.#options.raft.leader.leaderId === this.#options.nodeId;
   }
 
-  /** `Clock.elapsed`, because a lease also ends while the machine is suspended. Reading that clock is too slow for each append. */
+  /**
+   * Returns the time of `Clock.elapsed`, because a lease must also expire while the machine is suspended. That clock is too slow for each
+   * append. So this method caches its distance from the monotonic clock, until the wall clock jumps.
+   */
   #now(): number {
     const { clock } = this.#options.bucket;
     const now = clock.monotonic();
@@ -120,7 +123,7 @@ export class LeaseKeeper {
     this.#logChange(state);
     const depth = this.#lease.startCheck(now);
     if (depth !== undefined) background(this.#check(now, depth === 'thorough'), log, 'look for a successor');
-    // Also ask without a known successor, so that its announcement interrupts no producer.
+    // Ask for the lease even while no successor is known. Otherwise a new announcement would block producers until the response.
     if (depth !== undefined || state !== 'uncontested') background(this.#exchange.run(), log, 'renew the lease of the bucket');
   }
 
@@ -128,10 +131,12 @@ export class LeaseKeeper {
     const { bucket } = this.#options;
     const known = this.#known;
     try {
-      // Read the announcement first, because a successor deletes it after it takes the lease.
+      // Read the announcement before the newest entry. A successor writes its entry and then deletes the announcement, so one read finds
+      // it.
       const announcement = known && (await readAnnouncement(bucket, known.prefixId));
       const head = known && readsHead ? await bucket.readHead() : undefined;
-      // Only the uploader declares a displacement. With old metadata, the entry of a new controller looks like that of a foreign writer.
+      // Treat a foreign entry only as a sign of a successor, and let the uploader decide whether the cluster is displaced.
+      // This broker's metadata may be stale, and an entry of a new controller then looks foreign too.
       const foreignWriter = head !== undefined && isTakenOver(known, head) && isTakenOver(this.#known, head) ? head.writerToken : undefined;
       this.#lease.finishCheck(this.#now(), startedAt, foreignWriter ?? announcement);
     } catch (error) {
@@ -140,7 +145,7 @@ export class LeaseKeeper {
     }
   }
 
-  /** Stores whether a successor waits, so that all brokers know it, even after a restart without the bucket. */
+  /** Stores in the metadata log whether a successor waits. Every broker then knows, even if it restarts during an outage of the bucket. */
   async #publish(): Promise<void> {
     const { bucket, saveContested } = this.#options;
     const known = this.#known;
@@ -150,7 +155,7 @@ export class LeaseKeeper {
     if (!expectsSuccessor) await deleteAnnouncement(bucket, known.prefixId);
   }
 
-  /** The lease counts from the request, because the response can be late. */
+  /** Asks the controller for the rest of the lease. Counts that time from the request, because the response can be delayed. */
   async #askController(): Promise<void> {
     const { nodeId, raft, cluster } = this.#options;
     const { leaderId } = raft.leader;

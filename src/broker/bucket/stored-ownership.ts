@@ -1,16 +1,16 @@
-/** Where a cluster keeps its `Ownership`: in the metadata log, and before its first upload in a file of the restore. */
+/** Stores a cluster's `Ownership` in the metadata log. Until a restored cluster first uploads, a file in each data directory holds it. */
 import type { Ownership } from '#bucket';
 import { bucketOwnershipConfig, clusterConfigRecords, type MetadataImage } from '#metadata';
 import { type Disk, readTextIfExists } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { ownFiles } from '#storage/format/own-files.ts';
 
-/** What `--restore-if-empty` leaves in a data directory. */
+/** The content of `bucket.claim`, in which `--restore-if-empty` passes its successor lease to the new broker. */
 export interface StoredLease {
   readonly token: string;
   /** Undefined until the lease entry is written. */
   readonly ownership?: Ownership;
-  /** The restored cluster; undefined if the cluster starts empty. */
+  /** The id of the restored cluster; undefined if the cluster starts empty. */
   readonly clusterId?: string;
 }
 

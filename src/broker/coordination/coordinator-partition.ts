@@ -12,7 +12,10 @@ export class CoordinatorPartition implements CoordinatorLog {
     this.#partition = partition;
   }
 
-  /** A transaction that cannot end would keep its producer retrying CONCURRENT_TRANSACTIONS here. Groups leave when a commit fails. */
+  /**
+   * Whether this transaction coordinator has lost its leader's lease, and must send clients away. Otherwise its producers would keep
+   * retrying CONCURRENT_TRANSACTIONS here. Group members need no such check, because they leave when a commit fails.
+   */
   get isCutOff(): boolean {
     return this.#partition.topic === transactionsTopic.name && this.#partition.hasLostLease;
   }

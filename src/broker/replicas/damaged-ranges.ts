@@ -28,7 +28,7 @@ const handleGiveUpRange = handler(
 
 export const damagedRangeHandlers = [handleReadIntactBatches, handleGiveUpRange];
 
-/** Connects the repair of damaged ranges with the other brokers and the bucket. */
+/** Creates the sources from which a repair reads: the other brokers, through ReadIntactBatches, and the bucket. */
 export function createCopySources(nodeId: number, cluster: () => Cluster, bucketOf: () => Bucket | undefined): CopySources {
   let reader: RangeReader | undefined;
   return {

@@ -1,4 +1,4 @@
-/** `--restore-if-empty`: first own the prefix, then restore, and only then accept records. */
+/** `--restore-if-empty`: a broker first takes over the prefix, then restores the backup, and only then accepts records. */
 import {
   type Bucket,
   type Catalog,
@@ -37,25 +37,25 @@ export interface SuccessionOptions {
   readonly signal: AbortSignal;
   /** Called for each attempt that must wait. */
   onWait(reason: string): void;
-  /** Can refuse a backup, before the successor waits or takes the lease. */
+  /** Throws if the backup is unsuitable. Called before the successor waits or takes the lease. */
   check(catalog: Catalog): void;
   /** Calls `restoreDirectories` with these options. */
   restore(options: Required<Pick<RestoreOptions, 'source' | 'choice' | 'signal' | 'onPlan'>>): Promise<unknown>;
 }
 
-/** A reason to wait, and to begin again. */
+/** A temporary obstacle. The successor waits, and then starts again. */
 class TryAgainError extends Error {}
 
 /**
- * Announces a successor, and waits until the owner of the prefix has released it, or has fallen silent. Then leases the prefix, and
- * restores its newest records. The brokers that start in the targets continue the backup at once.
+ * Takes over a prefix, and restores its newest records. Announces a successor, and waits until the owner releases the prefix or stays
+ * silent. Then holds a successor lease during the restore. Brokers that start in the target directories continue the backup at once.
  * @returns false if there was no backup to restore
  * @throws RestoreError, BucketError, ObjectStoreError, the errors of `restore`, the reason of the signal
  */
 export async function succeedOwner(options: SuccessionOptions): Promise<boolean> {
   const { bucket, targets, signal, onWait } = options;
   const { clock, random } = bucket;
-  // An interrupted restore keeps its lease.
+  // Reuse the token of an interrupted restore, so that this attempt need not wait for its own lease.
   const token = targets.map(({ disk, path }) => readStoredLease(disk, path)?.token).find(Boolean) ?? random.uuid();
   const wait = new SuccessorWait();
   for (let catalog: Catalog | undefined; ; await sleep(clock, pollIntervalMs, signal)) {
@@ -66,14 +66,14 @@ export async function succeedOwner(options: SuccessionOptions): Promise<boolean>
       const obstacle = findDamage(catalog) ?? (await waitForOwner(bucket, catalog, token, wait));
       if (obstacle === undefined) {
         const hasRestored = await leaseAndRestore(RestoreSource.of(bucket, catalog), token, options);
-        // If this fails, the announcement expires.
+        // Ignore a failure, because an unchanged announcement expires.
         if (catalog.head !== undefined) await deleteAnnouncement(bucket, catalog.head.prefixId).catch(ignoreError);
         return hasRestored;
       }
       onWait(obstacle);
     } catch (error) {
       if (error instanceof ObjectStoreError) wait.restart();
-      // A bucket that has never responded probably has a wrong address.
+      // Retry only if the bucket has responded before. Otherwise its address is probably wrong.
       const isOutage = error instanceof ObjectStoreError && error.failure !== 'refused' && catalog !== undefined;
       if (!isOutage && !(error instanceof TryAgainError)) throw error;
       onWait(error instanceof ObjectStoreError && error.failure === 'full' ? fullBucket : error.message);
@@ -81,12 +81,12 @@ export async function succeedOwner(options: SuccessionOptions): Promise<boolean>
   }
 }
 
-/** A restore without an unknown entry could lack records, and would make the loss final. */
+/** Describes a missing or damaged entry that blocks the restore. Skipping the entry could lose records, and a takeover makes that final. */
 function findDamage(catalog: Catalog): string | undefined {
   return catalog.unknownSequence > 0 && !isComplete(catalog) ? `${catalog.damage.at(-1)}. ${damageAdvice}` : undefined;
 }
 
-/** One step of the wait. @returns why the prefix is not free yet @throws ObjectStoreError */
+/** Writes the announcement if that is due. @returns why the prefix is not free yet @throws ObjectStoreError */
 async function waitForOwner(bucket: Bucket, catalog: Catalog, token: string, wait: SuccessorWait): Promise<string | undefined> {
   const { clock } = bucket;
   const { head } = catalog;
@@ -136,7 +136,8 @@ async function leaseAndRestore(source: RestoreSource, token: string, options: Su
     });
     return true;
   } catch (error) {
-    // The next successor need not wait. A complete restore keeps the prefix, because its broker may still start.
+    // Release the prefix after an unfinished restore, so that the next successor need not wait.
+    // Keep the prefix after a complete restore, because the restored broker may still start.
     const isUnfinished = targets.some((target) => readMarker(target) || !readMetaProperties(target.disk, target.path));
     if (isUnfinished && !(error instanceof ObjectStoreError)) await renewSuccessorLease(bucket, token, head).catch(ignoreError);
     throw error;

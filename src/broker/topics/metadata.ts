@@ -71,7 +71,7 @@ function listedBrokers(topics: readonly TopicResponse[], { image, nodeId }: Topi
   return unfenced.length > 0 || topics.length === 0 ? unfenced : all.filter(({ id }) => id === nodeId);
 }
 
-/** Whether the response hides a leader because this broker has lost its lease, and gives the client no partition to use here. */
+/** Whether the client must ask another broker. This broker has lost a leader's lease, and leads no other partition in the response. */
 function mustAskAnotherBroker(topics: readonly TopicResponse[], { nodeId, partitions: local }: TopicDependencies): boolean {
   return (
     topics.some(({ name, partitions }) =>
@@ -145,7 +145,8 @@ function describePartition(
   partition: PartitionImage,
   { image, partitions, deadBrokerDetector }: TopicDependencies,
 ): TopicResponse['partitions'][number] {
-  // Without its lease, a leader sends clients to the other replicas. If these are dead, consumers can read only here.
+  // Name no leader if this broker has lost its lease, so that clients ask the other replicas.
+  // If all other replicas are dead, keep naming this broker, because consumers can read only here.
   const mayBeReplaced =
     partitions.hasLostLease(topic.name, partition.partition) &&
     partition.replicas.filter((id) => id !== partition.leader && !deadBrokerDetector.isKnownToBeDead(id)).length > 0;

@@ -6,17 +6,23 @@ import type { EpochCache } from '../format/epoch-cache.ts';
 import { ascendWithin, type DamagedRange, type OffsetRange } from '../segment/damaged-ranges.ts';
 import { buildFiller, isFiller } from './filler.ts';
 
-/** All committed batches that a replica or the bucket has for these offsets. Only compaction may have left gaps. */
+/**
+ * The committed batches that a source has for a range of offsets. A source is another replica or the bucket. Only compaction leaves gaps.
+ */
 export interface Copy extends OffsetRange {
   readonly records: Buffer;
-  /** Compaction may have removed tombstones and transaction markers of the source below this offset. */
+  /** Below this offset, the source's log cleaner may have purged tombstones and transaction markers. */
   readonly purgedOffset: bigint;
 }
 
 /** Verified batches for a damaged range, or for a part of it. */
 export interface Patch extends OffsetRange {
   readonly batches: readonly RecordBatch[];
-  /** `original`: the batches that were here. `equivalent`: the source was compacted differently, or has given up offsets. */
+  /**
+   * - `original`: exactly the batches that the damage has destroyed.
+   * - `equivalent`: batches of a source that was compacted differently, or that has given up these offsets.
+   * - `given up`: empty batches and markers, because no source has the records.
+   */
   readonly kind: 'original' | 'equivalent' | 'given up';
 }
 
@@ -28,12 +34,16 @@ export interface LocalLog {
   readonly purgedOffset: bigint;
 }
 
-/** Why a copy cannot be used, although it is intact and from the same history. */
+/** Why an intact copy from the same history is unsafe to use. The text completes a message for the operator. */
 export type Refusal =
   | 'tombstones or transaction markers were purged, so deleted keys or aborted records could return'
   | 'one of its batches reaches beyond these offsets';
 
-/** @returns undefined if the copy lacks the range, is damaged, or is from another history */
+/**
+ * Verifies a copy, and extracts the patch for a damaged range. Checks the CRC, the offsets and the leader epoch of each batch. As in
+ * KIP-101, an offset and a leader epoch identify a batch.
+ * @returns undefined if the copy lacks the range, is damaged, or has other leader epochs than the local log
+ */
 export function verifyCopy(copy: Copy, range: Wanted, { epochs, hasGaps, purgedOffset }: LocalLog): Patch | Refusal | undefined {
   const startOffset = maxOffset(copy.startOffset, range.startOffset);
   const endOffset = minOffset(copy.endOffset, range.endOffset);
@@ -56,13 +66,17 @@ export function verifyCopy(copy: Copy, range: Wanted, { epochs, hasGaps, purgedO
   const hasSameSize = startOffset === range.startOffset && endOffset === range.endOffset && sum('sizeInBytes') === range.originalBytes;
   const patch = { startOffset, endOffset, batches };
   if (!batches.some(isFiller) && (hasSameSize || (hasAllRecords && !hasGaps))) return { ...patch, kind: 'original' };
-  // The copy may have a value whose tombstone this log has purged, or lack the tombstone for a value that this log still has.
+  // Refuse a copy that could bring a deleted key back (S10). The copy may have a value whose tombstone the local log has purged.
+  // Or the source may have purged the tombstone for a value that the local log still has.
   const mayUndelete = purgedOffset > startOffset || (!hasAllRecords && copy.purgedOffset > startOffset);
   if (!mayUndelete || (batches.length > 0 && batches.every(isFiller))) return { ...patch, kind: 'equivalent' };
   return 'tombstones or transaction markers were purged, so deleted keys or aborted records could return';
 }
 
-/** Recognizes a single damaged batch among those that compaction has removed around it. Two of three fields must match. */
+/**
+ * Whether a batch of the copy is the original of a single damaged batch. A less compacted source has other batches in the same range.
+ * The size must match, and so must two of these three: the CRC, the base offset and the first bytes of the records.
+ */
 function isDamagedBatch(batch: RecordBatch, { head, originalBytes }: Wanted): boolean {
   if (head === undefined || batch.sizeInBytes !== originalBytes || isFiller(batch)) return false;
   const { crc, baseOffset } = new RecordBatch(head);
@@ -83,7 +97,7 @@ export function assertFits(patch: Patch, ranges: readonly OffsetRange[]): void {
   assert(ascendWithin(batches, patch), 'the batches of a patch are out of order, or outside of it (S17)');
 }
 
-/** The parts of a range that no patch covers. */
+/** Returns the parts of a range that no patch covers, in ascending order. */
 export function findUncovered(range: OffsetRange, patches: readonly OffsetRange[]): OffsetRange[] {
   return patches.reduce<OffsetRange[]>(
     (rest, patch) =>

@@ -12,15 +12,15 @@ import { SegmentRepair } from './segment-repair.ts';
 
 const maxRememberedSearches = 1000;
 
-/** The usable logs of a data directory that have damaged ranges. Changes are durable when their promise resolves, and throw KafkaError. */
+/** Tracks the online logs of a data directory that have damaged ranges, and rewrites their segments. */
 export class DamagedLogs {
   readonly #host: LogHost;
   readonly #cleaner: LogCleaner;
   readonly #reported: Set<PartitionLog>;
-  /** Searches without a result. Each can read a whole segment, and the other broker repeats it every few seconds. */
+  /** Caches the searches that found nothing. A search can read a whole segment, and the damaged replica retries every few seconds. */
   readonly #failedSearches = new BoundedMap<string, true>(maxRememberedSearches);
 
-  /** @param reported the logs add themselves to it */
+  /** @param reported a log adds itself to this set when it finds damage */
   constructor(host: LogHost, cleaner: LogCleaner, reported: Set<PartitionLog>) {
     this.#host = host;
     this.#cleaner = cleaner;
@@ -30,31 +30,45 @@ export class DamagedLogs {
   get all(): PartitionLog[] {
     for (const log of this.#reported) {
       if (log.failure === undefined && log.segments.damagedRanges.length > 0) continue;
-      // Retention may have deleted the range before any attempt to repair it.
+      // Unblock the producers that wait for a repair. Retention may have deleted the range before the first attempt.
       log.producers.stopWaitingForRepair();
       this.#reported.delete(log);
     }
     return [...this.#reported];
   }
 
-  /** Forgets the ranges that the disk returns correctly again. The next read verifies all their batches. */
+  /**
+   * Forgets each range whose first batch is readable again, for example after a temporary I/O error. The next read verifies the other
+   * batches.
+   * An undecided range stays, because only a repair rebuilds the producer states.
+   * @throws KafkaError KAFKA_STORAGE_ERROR if too many files are open
+   */
   checkAgain(log: PartitionLog): void {
     for (const segment of log.segments.list)
       segment.damage.remove((range) => range.undecidedFrom === undefined && new DamageScan(segment, log.damageScan).startsIntact(range));
   }
 
-  /** @param ranges of one segment */
+  /**
+   * Writes patches into the damaged ranges of one segment. The repair is durable when the promise resolves.
+   * @throws KafkaError KAFKA_STORAGE_ERROR if the log has changed meanwhile, or the disk is full or has failed
+   */
   repair(log: PartitionLog, ranges: readonly DamagedRange[], patches: readonly Patch[]): Promise<void> {
     for (const patch of patches) assertFits(patch, ranges);
     return this.#rewrite(log, ranges, (repair) => repair.replace(patches));
   }
 
-  /** See {@link SegmentRepair.giveUp}. */
+  /**
+   * Accepts the loss of a damaged range. The change is durable when the promise resolves.
+   * @throws KafkaError as {@link repair} and {@link SegmentRepair.giveUp} do
+   */
   giveUp(log: PartitionLog, range: DamagedRange): Promise<void> {
     return this.#rewrite(log, [range], (repair) => repair.giveUp(range));
   }
 
-  /** Searches the directories of corrupt logs; see {@link readCopyFromFiles}. */
+  /**
+   * Returns the first copy of a range in the directories of corrupt logs; see {@link readCopyFromFiles}.
+   * @throws DiskError if the error is transient, such as too many open files
+   */
   async searchFiles(directories: readonly string[], wanted: OffsetRange & { readonly topicId: string }): Promise<Copy | undefined> {
     for (const directory of directories) {
       const key = `${directory} ${wanted.topicId} ${wanted.startOffset} ${wanted.endOffset}`;

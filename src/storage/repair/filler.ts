@@ -1,10 +1,10 @@
-/** The batches that take the place of offsets which an operator has given up. */
+/** Fillers: the empty batches and transaction markers that replace the offsets which an operator has given up. */
 import assert from 'node:assert/strict';
 import { buildEmptyBatch, buildEndTransactionMarker, RecordBatch } from '#protocol';
 import type { EpochCache } from '../format/epoch-cache.ts';
 import type { OffsetRange } from '../segment/damaged-ranges.ts';
 
-/** Replaces a lost transaction marker. Without it, the next marker of the producer would decide the transaction. */
+/** A replacement for a lost transaction marker (KIP-98). Otherwise the producer's next marker would also end the earlier transaction. */
 export interface LostMarker {
   readonly offset: bigint;
   readonly type: 'ABORT' | 'COMMIT';
@@ -12,7 +12,7 @@ export interface LostMarker {
   readonly producerEpoch: number;
 }
 
-/** Covers a range with these markers, and with empty batches between them. */
+/** Covers a range with the given markers, and with empty batches between them. Ignores markers outside the range. */
 export function buildFiller(range: OffsetRange, epochs: EpochCache, markers: readonly LostMarker[] = []): RecordBatch[] {
   const cuts = markers.flatMap(({ offset }) => [offset, offset + 1n]);
   return splitByEpoch(range, epochs, cuts).map((part) => {
@@ -35,11 +35,12 @@ export function buildLostMarker({ offset, type, producerId, producerEpoch }: Los
   });
 }
 
+/** Whether a batch is a filler: an empty batch or a marker, without a timestamp. */
 export function isFiller({ recordCount, isControl, maxTimestamp }: RecordBatch): boolean {
   return maxTimestamp === -1n && (recordCount === 0 || isControl);
 }
 
-/** Divides a range where a leader epoch starts, and at further offsets. */
+/** Splits a range at the start of each leader epoch, because a batch has only one epoch. Also splits it at each offset in `cuts`. */
 export function splitByEpoch({ startOffset, endOffset }: OffsetRange, epochs: EpochCache, cuts: readonly bigint[] = []) {
   const starts = [...new Set([startOffset, ...cuts, ...epochs.entries.map((entry) => entry.startOffset)])]
     .filter((offset) => offset >= startOffset && offset < endOffset)

@@ -11,15 +11,17 @@ import type { Copy } from './copies.ts';
 const maxBytes = 1024 * 1024;
 
 /**
- * Reads the first intact, committed batches in a range; undefined if there are none.
- * @param wanted.isCommitted whether the damaged replica knows that. The same offset and leader epoch then identify the committed batch
- * @throws KafkaError
+ * Reads about 1 MiB of intact, committed batches from a range. Skips the offsets that are damaged in this log too.
+ * @param wanted.isCommitted whether the damaged replica knows that the range is committed. The read may then pass the local high watermark,
+ * because the damaged replica compares the leader epochs
+ * @returns undefined if this log has no such batches
+ * @throws KafkaError KAFKA_STORAGE_ERROR if the log is closed or corrupt; OFFSET_OUT_OF_RANGE if the offsets are deleted during the read
  */
 export async function readCopy(log: PartitionLog, wanted: OffsetRange & { readonly isCommitted: boolean }): Promise<Copy | undefined> {
   const upTo = wanted.isCommitted ? log.logEndOffset : log.highWatermark;
   const end = minOffset(wanted.endOffset, upTo);
   for (let fetchOffset = maxOffset(wanted.startOffset, log.segments.localLogStartOffset); fetchOffset < end; ) {
-    // Offsets between two segments are lost, not compacted.
+    // Start the copy after a gap between two segments. Such a gap is lost data, and the receiver would take it for compaction.
     const [segment, next] = log.segments.view(fetchOffset).segments;
     if (next !== undefined && fetchOffset >= segment!.endOffset) {
       fetchOffset = next.baseOffset;
@@ -46,8 +48,9 @@ export async function readCopy(log: PartitionLog, wanted: OffsetRange & { readon
 }
 
 /**
- * Like {@link readCopy}, for the directory of a corrupt log. Its high watermark is unknown, so use it only for offsets that the damaged
- * replica knows to be committed.
+ * Like {@link readCopy}, but reads the files of a corrupt log. Request only offsets that the damaged replica knows to be committed, because
+ * a corrupt log has no high watermark.
+ * @throws DiskError if the error is transient, such as too many open files
  */
 export async function readCopyFromFiles(
   { disk, clock }: { readonly disk: Disk; readonly clock: Clock },
@@ -63,7 +66,7 @@ export async function readCopyFromFiles(
       if (batch.baseOffset >= endOffset || bytes >= maxBytes || (bytes > 0 && damagedFrom !== undefined)) break;
       await clock.scheduler.pause();
       if (batch.baseOffset < startOffset) continue;
-      // The receiver would take a gap for compaction, and lose these offsets.
+      // The receiver would take a gap for compaction, and would lose these offsets.
       assert(bytes === 0 || batch.baseOffset === batches.at(-1)!.lastOffset + 1n, 'a copy of a corrupt log has a gap (S17)');
       batches.push(batch);
       bytes += batch.sizeInBytes;

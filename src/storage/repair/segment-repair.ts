@@ -26,21 +26,21 @@ import { SegmentView, StaleViewError } from '../segment/segment-view.ts';
 import { findUncovered, hasOffsetGaps, type Patch } from './copies.ts';
 import { buildFiller, type LostMarker, splitByEpoch } from './filler.ts';
 
-/** An index entry has 31 bits for a file position. The records of several missing segments can exceed that. */
+/** The limit for a repaired segment, because an index entry has 31 bits for a file position. Several missing segments can exceed it. */
 const maxSegmentBytes = 0x7fffffff;
 
 /**
- * Replaces damaged ranges of one segment. It writes a copy of the segment, and swaps it in as the log cleaner does. So a crash leaves the
- * damaged or the repaired segment. The methods throw StaleViewError if the log has changed, and KafkaError.
+ * Repairs the damaged ranges of one segment (S17 to S20). The repair writes a copy of the segment, and swaps the copy in as the log cleaner
+ * does. So a crash leaves either the damaged or the repaired segment.
  */
 export class SegmentRepair {
   readonly #host: LogHost;
   readonly #log: PartitionLog;
   readonly #segment: Segment;
-  /** The whole log, because a replay may start at an earlier segment. */
+  /** A view of the whole log, because a replay of the producer states may start in an earlier segment. */
   readonly #view: SegmentView<Segment>;
 
-  /** @param ranges of one segment */
+  /** @throws StaleViewError unless one segment still has all of `ranges` */
   constructor(host: LogHost, log: PartitionLog, ranges: readonly DamagedRange[], signal: AbortSignal) {
     assert(ranges.length > 0, `a repair of ${log.name} has no damaged range (S17)`);
     const view = log.segments.view(0n);
@@ -53,7 +53,11 @@ export class SegmentRepair {
     this.#view = new SegmentView(view.segments, { isCurrent, logEndOffset: () => log.logEndOffset });
   }
 
-  /** Replaces a range with empty batches, and with the transaction markers that it may have had. */
+  /**
+   * Accepts the loss of a range. Replaces the range with empty batches, and with the transaction markers that it may have had.
+   * @throws KafkaError INVALID_REQUEST if earlier damage must be handled first, or if the range has too few offsets for the abort markers
+   * @throws the errors of {@link replace}
+   */
   async giveUp(range: DamagedRange): Promise<void> {
     const { startOffset, endOffset } = range;
     const { open, epochBefore } = await this.#run(this.#readUpTo(range));
@@ -64,14 +68,18 @@ export class SegmentRepair {
     await this.replace([patch]);
   }
 
-  /** Offsets without a patch stay damaged. Durable when the promise resolves. */
+  /**
+   * Rewrites the segment with the patches. Offsets without a patch stay damaged. The result is durable when the promise resolves.
+   * @throws StaleViewError if the log or its damage has changed meanwhile
+   * @throws KafkaError KAFKA_STORAGE_ERROR if the result exceeds 2 GiB, or the disk is full or has failed
+   */
   async replace(patches: readonly Patch[]): Promise<void> {
     const [host, log, segment, view] = [this.#host, this.#log, this.#segment, this.#view];
     view.assertCurrent();
     const size = patches.flatMap(({ batches }) => batches).reduce((sum, { sizeInBytes }) => sum + sizeInBytes, segment.size);
     if (size - segment.damage.all.reduce((sum, { from, to }) => sum + to - from, 0) > maxSegmentBytes)
       throw new KafkaError('KAFKA_STORAGE_ERROR', `the missing records do not fit into ${segment.location}. Restore the partition`);
-    // Check this first. A copy that fills the disk would stop the producers at each attempt.
+    // Check the free space before writing. Otherwise each attempt could fill the disk, and block the producers.
     if (!host.monitor.hasSpaceFor(size))
       throw new KafkaError(
         'KAFKA_STORAGE_ERROR',
@@ -79,7 +87,7 @@ export class SegmentRepair {
       );
     if (segment === log.segments.active) log.roll();
     await view.wait(() => log.syncFiles());
-    // Above the recovery point, the next start could take the remaining damage for a torn write.
+    // Move the recovery point past the segment. Otherwise the next start could truncate the remaining damage as a torn write.
     await view.wait(() => host.checkpoints.recoveryPoints.save());
     await view.wait(() => this.#prepareCompaction(patches));
     const copy = host.health.runNow(log.directory, () => new SegmentCopy(host, log.directory, log.config, segment));
@@ -89,7 +97,7 @@ export class SegmentRepair {
       const replays = segment.damage.hasUnreplayed || patches.some(({ kind }) => kind === 'equivalent');
       if (replays) {
         await this.#run(this.#replay(copy.segment));
-        // Save the new state first. After the swap, a start trusts the later indexes and snapshots.
+        // Flush the rebuilt indexes and snapshots before the swap. After the swap, a restart trusts these files.
         await view.wait(() => log.syncFiles());
         if (log.segments.firstUnsyncedOffset !== undefined) throw new StaleViewError('the new indexes are not on disk');
       } else {
@@ -121,7 +129,10 @@ export class SegmentRepair {
       this.#assert((compaction.cleanedOffset ?? 0n) <= maxOffset(startOffset, logStartOffset), 'hides old values from the cleaner (S10)');
   }
 
-  /** A patch can bring old values back. The cleaner must see them before it purges their tombstones. */
+  /**
+   * Allows the offset gaps of the patches, and marks the log as dirty from each `equivalent` patch on. Such a patch can bring old values
+   * back. The cleaner must remove these values before it purges their tombstones (S10).
+   */
   async #prepareCompaction(patches: readonly Patch[]): Promise<void> {
     const { compaction } = this.#log;
     for (const patch of patches) {
@@ -131,6 +142,7 @@ export class SegmentRepair {
     }
   }
 
+  /** Copies the intact batches. Writes the patches into each damaged range, and placeholders for the offsets that stay damaged. */
   *#write(copy: SegmentCopy, patches: readonly Patch[]): Steps<void> {
     const target = copy.segment;
     const unwritten = new Set(patches);
@@ -138,7 +150,7 @@ export class SegmentRepair {
       this.#assert(new RecordBatch(bytes).baseOffset >= target.endOffset, 'writes a batch out of order (S18)');
       this.#host.health.runNow(this.#log.directory, () => copy.add(bytes));
     };
-    // Neither a segment nor the batches before a damaged range may end with an offset gap.
+    // Close an offset gap before a damaged range and at the segment end. Otherwise the next start would count the gap as damage.
     const fillUpTo = (endOffset: bigint) => {
       for (const { buffer } of buildFiller({ startOffset: target.endOffset, endOffset }, this.#epochsAfter(target.lastEpoch))) add(buffer);
     };
@@ -178,7 +190,10 @@ export class SegmentRepair {
     this.#host.health.runNow(this.#log.directory, () => copy.write());
   }
 
-  /** Rebuilds the producer states, snapshots and transaction indexes up to the log end. The last step applies them, so no append is missed. */
+  /**
+   * Replays the log with the repaired segment, to rebuild the producer states, their snapshots and the transaction indexes. The step that
+   * reaches the log end also installs the results, so the replay misses no concurrent append.
+   */
   *#replay(copy: Segment): Steps<void> {
     const { segments } = this.#log;
     const now = this.#host.clock.now();
@@ -202,7 +217,7 @@ export class SegmentRepair {
     const isComplete = tail.includes(this.#segment) && tail.every((segment, index) => segment === replayed[index]!.segment);
     this.#assert(isComplete, 'has not replayed every segment up to the log end (S19)');
     for (const [range, offset] of undecided) range.undecidedFrom = offset;
-    // The damaged segment stays in use until the swap, which may fail.
+    // Mark the ranges of the old segment as undecided too. Readers use that segment until the swap, and the swap may fail.
     for (const range of this.#segment.damage.all)
       range.undecidedFrom ??= copy.damage.all.find(({ startOffset }) => includes(range, startOffset))?.undecidedFrom ?? range.startOffset;
     producers.endOffset = segments.logEndOffset;
@@ -212,6 +227,7 @@ export class SegmentRepair {
     copy.abortedTransactions = this.#segment.abortedTransactions;
   }
 
+  /** Replays the log up to a range. Returns the transactions that are open there, and the leader epoch of the previous batch. */
   *#readUpTo(range: DamagedRange): Steps<{ open: OpenTransaction[]; epochBefore: number }> {
     const producers = new ProducerStates();
     loadSnapshot(producers, this.#log.segments, 0, this.#segment.baseOffset);
@@ -229,7 +245,10 @@ export class SegmentRepair {
     return { open: producers.all.filter(({ currentTxnFirstOffset }) => currentTxnFirstOffset >= 0n), epochBefore };
   }
 
-  /** Ends each transaction that is open before a range as the transaction index says. If the index lacks the range, aborts them. */
+  /**
+   * Chooses the markers for the transactions that may have ended in a range. The transaction index gives their outcome. If the index was
+   * built without the range, the outcome is unknown, and these transactions are aborted (S15).
+   */
   *#findLostMarkers(range: DamagedRange, open: readonly OpenTransaction[]): Steps<LostMarker[]> {
     const { segments, logStartOffset } = this.#log;
     const producers = this.#lastReliableStates();
@@ -261,7 +280,10 @@ export class SegmentRepair {
     throw new KafkaError('INVALID_REQUEST', `${problem}. Restore the topic, or delete the records before offset ${range.endOffset}`);
   }
 
-  /** After a range that was not replayed, a transaction can look committed although its abort marker is in that range. */
+  /**
+   * Returns the producer states from before the first undecided range, or the current states if there is none. Later states can show a
+   * transaction as committed although its abort marker is in that range.
+   */
   #lastReliableStates(): ProducerStates {
     const { segments, producers } = this.#log;
     const unreplayed = segments.damagedRanges.find(({ undecidedFrom }) => undecidedFrom !== undefined);
@@ -271,7 +293,7 @@ export class SegmentRepair {
     return earlier;
   }
 
-  /** The type of the next marker of each producer, up to the next damage. */
+  /** Finds the type of the next marker of each transaction, by producer id. The search ends at the next damaged range. */
   *#findNextMarkers(from: bigint, transactions: readonly OpenTransaction[]): Steps<Map<bigint, LostMarker['type']>> {
     const wanted = new Set(transactions.map(({ producerId }) => producerId));
     const types = new Map<bigint, LostMarker['type']>();
@@ -284,7 +306,7 @@ export class SegmentRepair {
     return types;
   }
 
-  /** Keeps the damaged bytes, unless their original batches are back. */
+  /** Copies the damaged bytes to the quarantine, unless the patches restore their original batches. */
   async #quarantine(patches: readonly Patch[]): Promise<void> {
     const { location: path, damage } = this.#segment;
     const originals = patches.filter(({ kind }) => kind === 'original');
@@ -295,20 +317,22 @@ export class SegmentRepair {
       const item = await this.#host.quarantine.add(this.#log, reason, { ranges: lost.map(({ from, to }) => ({ path, from, to })) });
       if (item === undefined) throw new NoSpaceError(path);
     } catch (error) {
-      // Bytes that the disk cannot return must not prevent their repair.
+      // Skip the quarantine if the disk cannot read the bytes, because that must not prevent the repair.
       if (error instanceof DiskError && error.path === path && !error.isTransient) return;
       throw error instanceof KafkaError ? error : this.#host.health.handleDiskError(error, path);
     }
   }
 
-  /** The leader epochs of the log. Those below the log start offset are forgotten, so the epoch of the previous batch continues there. */
+  /**
+   * Returns the leader epochs for fillers and placeholders. The log has no epochs below its start offset, so `previousEpoch` applies there.
+   */
   #epochsAfter(previousEpoch: number): EpochCache {
     const { epochs } = this.#log;
     const isComplete = epochs.epochOf(this.#segment.baseOffset) !== undefined;
     return isComplete ? epochs : new EpochCache([{ epoch: Math.max(previousEpoch, 0), startOffset: 0n }, ...epochs.entries]);
   }
 
-  /** Includes the segments that are rolled meanwhile. */
+  /** Yields the segments from an offset on, including those that the log rolls during the iteration. */
   *#segmentsFrom(offset: bigint): Generator<Segment> {
     const { segments } = this.#log;
     for (let index = segments.list.indexOf(segments.view(offset).segments[0]!); index < segments.count; index++)

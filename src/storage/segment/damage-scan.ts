@@ -15,24 +15,24 @@ import { corruptSegmentError, type Segment } from './segment.ts';
 const windowBytes = 256 * 1024;
 const pageBytes = 4096;
 
-/** A file position between two batches, and the offset after the earlier one. */
+/** A file position between two batches, and the end offset of the earlier batch. */
 export interface Boundary {
   readonly position: number;
   readonly offset: bigint;
 }
 
-/** A verified batch, a damaged range, or undefined for a pause in a long search. */
+/** A verified batch or a damaged range. Undefined only lets the caller pause during a long search. */
 export type SegmentPart = RecordBatch | DamagedRange | undefined;
 
 export interface DamageScanOptions {
   describeWrongEpoch(batch: RecordBatch): string | undefined;
-  /** Called for each new range, after the segment has it. */
+  /** Called for each new range, after the scan has added the range to the segment. */
   found?(range: DamagedRange): void;
 }
 
 /**
- * Divides a segment into intact batches and damaged ranges. Each step reads a little, synchronously. Bytes that the disk cannot return count
- * as damaged. The methods throw a KafkaError if too many files are open.
+ * Splits a segment into intact batches and damaged ranges. Each step of a scan does a short, synchronous read. Unreadable bytes count as
+ * damaged. All methods throw KafkaError KAFKA_STORAGE_ERROR after a transient error, such as too many open files.
  */
 export class DamageScan {
   readonly #segment: Segment;
@@ -47,8 +47,9 @@ export class DamageScan {
   }
 
   /**
-   * Returns the parts from a file position or earlier, even those that are appended meanwhile. Adds new damage to the segment.
-   * @throws CorruptLogError if invalid bytes belong to no offsets
+   * Yields the parts between two file positions, including batches that are appended meanwhile. The scan starts at an intact, indexed
+   * batch, which may be before `from`. Adds new damage to the segment.
+   * @throws CorruptLogError if invalid bytes lie between batches with consecutive offsets
    */
   *parts(from = 0, until = Number.POSITIVE_INFINITY): Generator<SegmentPart> {
     const segment = this.#segment;
@@ -75,12 +76,12 @@ export class DamageScan {
     if (segment.damage.missing) yield segment.damage.missing;
   }
 
-  /** Adds the damage between two file positions to the segment. It may start earlier. */
+  /** Like {@link parts}, but only adds the damage to the segment. @throws CorruptLogError */
   *search(from: number, until: number): Steps<void> {
     for (const _ of this.parts(from, until)) yield;
   }
 
-  /** Goes back to an intact batch in the index, because only that shows at which offset later damage starts. */
+  /** Searches the index backwards for an intact batch. The start offset of a damaged range is known only from the batch before it. */
   *#findStart(from: number): Generator<undefined, Boundary> {
     const { offsetIndex, baseOffset, damage } = this.#segment;
     const before = damage.all.findLast(({ to }) => to <= from);
@@ -98,12 +99,16 @@ export class DamageScan {
     return typeof this.#check({ position: from, offset: startOffset }, { position: to, offset: endOffset }) !== 'string';
   }
 
-  /** Finds the extent of the damage that begins at `start`; undefined if it has no offsets. */
+  /**
+   * Finds the bytes and the offsets of the damage that begins at `start`.
+   * @param end the next known damage, or the end of the segment
+   * @returns undefined if no offsets are missing
+   */
   *measure(start: Boundary, end: Boundary, fault: string): Generator<undefined, DamagedRange | undefined> {
     const { position: from, offset: startOffset } = start;
     const head = Buffer.from(this.#read(from, maxMarkerBytes, end));
     const header = head.length < recordBatchHeaderSize ? undefined : new RecordBatch(head);
-    // Prefer the length of the damaged batch to a search, which could find a batch in the value of one of its records.
+    // Try the length field of the damaged batch first. A search could mistake the value of a record for a batch.
     const { position: to, offset: endOffset } = (header && this.#followLength(header, start, end)) ?? (yield* this.#findIntact(start, end));
     assert(from < to && to <= end.position && endOffset <= end.offset, `damage in ${this.#segment.location} exceeds its bounds (S16)`);
     if (endOffset <= startOffset) return undefined;
@@ -124,7 +129,7 @@ export class DamageScan {
     };
   }
 
-  /** The length is correct if the next batch continues the offsets. */
+  /** Returns the end of a damaged batch according to its length field; undefined unless the batch there continues the offsets. */
   #followLength({ sizeInBytes, lastOffset, lastOffsetDelta }: RecordBatch, start: Boundary, end: Boundary): Boundary | undefined {
     const position = start.position + sizeInBytes;
     if (sizeInBytes < recordBatchHeaderSize || position > end.position) return undefined;
@@ -134,6 +139,7 @@ export class DamageScan {
     return continues ? { position, offset: next.baseOffset } : undefined;
   }
 
+  /** Searches byte by byte for an intact batch that is followed by a valid header or by `end`. Returns `end` if there is none. */
   *#findIntact(start: Boundary, end: Boundary): Generator<undefined, Boundary> {
     for (let from = start.position + 1; from < end.position; from += windowBytes) {
       const bytes = this.#read(from, windowBytes + recordBatchHeaderSize, end);
@@ -160,7 +166,7 @@ export class DamageScan {
     return position === end.position ? end.offset : baseOffsetAt(this.#read(position, recordBatchHeaderSize, end), 0);
   }
 
-  /** Returns the batch at a position, or its fault. */
+  /** Returns the verified batch at a position, or a description of its fault. */
   #check({ position, offset }: Boundary, end: Boundary): RecordBatch | string {
     const header = this.#read(position, recordBatchHeaderSize, end);
     const headerFault = describeInvalidHeader(header, 0, end.position - position);
@@ -168,7 +174,7 @@ export class DamageScan {
     const size = batchSizeAt(header, 0);
     const { offsetIndex, baseOffset } = this.#segment;
     const entry = offsetIndex.entryAt(position);
-    // Check this before the read, because a wrong length can be hundreds of megabytes.
+    // Check the length before reading the batch, because a corrupt length can be hundreds of megabytes.
     if (position + size > (entry.nextPosition ?? end.position)) return `a batch of ${size} bytes, which overlaps with the next batch`;
     const batch = new RecordBatch(this.#read(position, size, end));
     const isIndexed = position > 0 && entry.position === position;

@@ -14,20 +14,20 @@ export interface OffsetRange {
   readonly endOffset: bigint;
 }
 
-/** Unusable bytes of a segment, and all offsets between the intact batches around them. */
+/** Corrupt or missing bytes of a segment, with all offsets between the intact batches on both sides. */
 export interface DamagedRange extends OffsetRange {
-  /** File positions; `to` is exclusive. Both are the size of the file if the offsets are missing before the next segment. */
+  /** File positions; `to` is exclusive. For offsets that are missing before the next segment, both equal the file size. */
   readonly from: number;
   readonly to: number;
-  /** A sentence with the file and the first fault. */
+  /** A message that names the file and the first fault in the range. */
   readonly fault: string;
-  /** Size of the batches that were here; undefined if unknown. */
+  /** Size of the original batches in bytes; undefined if unknown. */
   readonly originalBytes: number | undefined;
-  /** The first damaged bytes, if the range is a single batch. Any field may be wrong. */
+  /** The first bytes of the damaged batch, if the range is a single batch. Any field of that header may be corrupt. */
   readonly head: Buffer | undefined;
   /**
-   * Set if the indexes or the producer states were rebuilt without these batches. The outcome of transactions is then unknown from this offset
-   * up to the range, because their markers may be in it.
+   * Set if the range is *undecided*: the broker has rebuilt the indexes or the producer states without its batches. The range may hide
+   * transaction markers. So the outcome of transactions is unknown from this offset up to the range.
    */
   undecidedFrom?: bigint | undefined;
 }
@@ -38,7 +38,7 @@ export interface OpenTransaction {
   readonly currentTxnFirstOffset: bigint;
 }
 
-/** A read needs damaged records. The rest of the log is usable, and a retry succeeds after the repair. */
+/** A read has reached a damaged range. The rest of the log stays usable, and a retry succeeds after the repair. */
 export class DamagedRangeError extends KafkaError {
   /** Reads succeed again from this offset on. */
   readonly endOffset: bigint;
@@ -50,7 +50,7 @@ export class DamagedRangeError extends KafkaError {
   }
 }
 
-/** The known damage of one segment, in ascending order and without overlaps. It leaves the log together with the segment. */
+/** The known damaged ranges of one segment, by ascending file position and without overlaps (S16). They exist only in memory. */
 export class DamagedRanges {
   #all: readonly DamagedRange[] = [];
 
@@ -58,17 +58,17 @@ export class DamagedRanges {
     return this.#all;
   }
 
-  /** Whether the indexes and later producer snapshots may be wrong. The next start must then read the segment again. */
+  /** Whether a range is undecided. The indexes and later producer snapshots may then be wrong, so the next start must rebuild them. */
   get hasUnreplayed(): boolean {
     return this.#all.some(({ undecidedFrom }) => undecidedFrom !== undefined);
   }
 
-  /** The range without bytes between this segment and the next one. */
+  /** The offsets that are missing between this segment and the next one. This range has no bytes. */
   get missing(): DamagedRange | undefined {
     return this.#all.find(({ from, to }) => from === to);
   }
 
-  /** @returns false if another reader has already reported some of these bytes */
+  /** Adds a range. @returns false, and adds nothing, if another reader has already reported some of its bytes */
   add(range: DamagedRange): boolean {
     assert(range.startOffset < range.endOffset, `a damaged range has no offsets: ${range.fault} (S16)`);
     assert(range.from < range.to || this.missing === undefined, `a segment has two ranges without bytes: ${range.fault} (S16)`);
@@ -86,7 +86,7 @@ export class DamagedRanges {
     return this.#all.find(({ to }) => to > position);
   }
 
-  /** The ranges on both sides of an offset. @throws DamagedRangeError if the offset is damaged */
+  /** Returns the nearest range before an offset, and the nearest one after it. @throws DamagedRangeError if the offset is damaged */
   around(offset: bigint): { before: DamagedRange | undefined; after: DamagedRange | undefined } {
     const after = this.#all.find(({ endOffset }) => endOffset > offset);
     if (after !== undefined && (after.startOffset <= offset || after.from === 0)) throw new DamagedRangeError(after);
@@ -106,7 +106,10 @@ export function describeOffsets({ startOffset, endOffset }: OffsetRange): string
   return `offsets ${startOffset} to ${endOffset - 1n}`;
 }
 
-/** Finds the transactions whose marker may be in a range. @param producers their states at the start of the range */
+/**
+ * Finds the open transactions whose marker (KIP-98) may be in a range. Returns all of them unless the damaged bytes rule some out.
+ * @param producers the producer states at the start of the range
+ */
 export function findAffectedTransactions(range: DamagedRange, producers: readonly OpenTransaction[]): OpenTransaction[] {
   const { head, originalBytes = 0 } = range;
   const offsets = range.endOffset - range.startOffset;
@@ -114,7 +117,8 @@ export function findAffectedTransactions(range: DamagedRange, producers: readonl
   if (head === undefined) return open;
   if (originalBytes > maxMarkerBytes) return [];
   const batch = new RecordBatch(head);
-  // A control batch has no sequence, so two fields would have to be wrong. The record count rules out garbage.
+  // Accept the header as that of a data batch if it has a sequence and no control flag. In a marker, both would have to be corrupt.
+  // A plausible timestamp and record count rule out garbage.
   if (!batch.isControl && batch.baseSequence >= 0 && batch.maxTimestamp > 0n && batch.recordCount > 0 && batch.recordCount <= offsets)
     return [];
   const fitsCrc = ({ producerId }: OpenTransaction) => {
@@ -122,13 +126,16 @@ export function findAffectedTransactions(range: DamagedRange, producers: readonl
     bytes.writeBigInt64BE(producerId, producerIdPosition);
     return batch.sizeInBytes === bytes.length && new RecordBatch(bytes).isValidCrc();
   };
-  // Zeros look like producer id 0, so trust the field only if the timestamp before it and the sequence after it have none.
+  // Trust the producer id only if the fields on both sides are not zero, because zeroed bytes look like producer id 0.
   const isTrusted = batch.maxTimestamp !== 0n && batch.baseSequence !== 0;
   const owner = open.find(fitsCrc) ?? open.find(({ producerId }) => producerId === batch.producerId && isTrusted);
   return owner === undefined ? open : [owner];
 }
 
-/** Builds the header that stands for offsets which are still damaged in a rewritten segment. Its CRC is wrong, so no reader accepts it. */
+/**
+ * Builds a placeholder: a batch header for offsets that stay damaged in a rewritten segment. Its CRC is wrong on purpose, so that every
+ * reader finds the damage again.
+ */
 export function buildPlaceholder(header: Parameters<typeof buildEmptyBatch>[0]): Buffer {
   const bytes = buildEmptyBatch(header);
   bytes.writeInt32BE(placeholderRecordCount, recordCountPosition);
