@@ -175,7 +175,8 @@ export function findValidBatchAfter(file: DiskFile, from: number, to: number, mi
       const batch = file.readNow(windowAt + at, batchSizeAt(window, at));
       if (new RecordBatch(batch, 0).isValidCrc()) return windowAt + at;
     }
-    if (windowAt + window.length >= to) return undefined;
+    // A read returns less than a header if the file was shortened meanwhile.
+    if (last < 0 || windowAt + window.length >= to) return undefined;
     windowAt += last + 1;
   }
   return undefined;
