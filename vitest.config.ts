@@ -61,7 +61,7 @@ const projects: Project[] = [
     files: [
       'simulator/preload-http-server.integration.test.ts',
       'src/broker/produce/batch-validator.integration.test.ts',
-      'src/platform/node/tricks/libc-fallback.integration.test.ts',
+      'src/platform/node/optimizations/libc-fallback.integration.test.ts',
       'src/security/sasl/password-verifier.integration.test.ts',
       'test/end-to-end/security/cves.test.ts',
     ],
