@@ -51,7 +51,7 @@ test.each(problemKinds)('the problem %s has one alert, with the severity of its 
   expect(found.map(({ labels }) => labels?.severity)).toEqual([{ fail: 'critical', warn: 'warning' }[describeKind(kind).level]]);
 });
 
-test('each other alert fires in a recorded story or in a written case', () => {
+test('every other alert fires in a recorded scenario or in a handwritten test case', () => {
   const recorded = Object.values(stories).flatMap((story) => story.alerts.map((alert) => `KafkaLite${alert.split(' ')[0]}`));
   const written = text('test/compatibility/clients/prometheus/alert-cases.yml').match(/KafkaLite\w+/g)!;
 

@@ -7,7 +7,7 @@ import { startCluster } from '#embed';
 import { listRemovedNames, surfaceDirectory } from '../packaging/removed-names.ts';
 import { runSuccessfully } from './support/processes.ts';
 
-test('the names that a release had and the working tree lacks are listed, even if their file is gone', async () => {
+test('public names of a release that are missing from the working tree are listed, even if their file is gone', async () => {
   const cwd = mkdtempSync(join(tmpdir(), 'public-names-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const path = (name: string) => join(cwd, surfaceDirectory, name);

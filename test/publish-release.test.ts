@@ -95,7 +95,7 @@ test('the first release publishes nothing until the owner has published the tarb
   expect(registries.log.join()).not.toContain('::warning::');
 });
 
-test('a run fails at any command without an answer, and a second run with a new build finishes the release', () => {
+test('a run fails if any registry command gets no answer, and a second run with a new build finishes the release', () => {
   const complete = new Registries();
   complete.publish('0.2.0', 'a');
 
@@ -113,7 +113,7 @@ test('a run fails at any command without an answer, and a second run with a new 
   }
 });
 
-test('a second run of an old tag replaces nothing, and warns about its other tarball', () => {
+test('a second run for an old tag replaces nothing, and warns that its tarball differs', () => {
   const registries = new Registries();
   registries.publish('0.9.0', 'a');
   registries.publish('0.9.1', 'b');

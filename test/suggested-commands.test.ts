@@ -57,7 +57,7 @@ test('commands with values are built with commandLine, which quotes them', () =>
   expect(commands.filter(({ path, words, isTagged }) => !isTagged && words.includes(value) && !assembling.test(path))).toEqual([]);
 });
 
-test('hints give a flag or a setting only a value of the user, or a placeholder in capitals', () => {
+test("in hints, the value of a flag or setting is either the user's own value or a placeholder in capitals", () => {
   const hints = commands.filter(({ path }) => /^cli\/(hints|kafka-tool)/.test(path));
 
   expect(hints.filter(({ words }) => /=[^A-Z]/.test(words.replaceAll(value, 'VALUE')))).toEqual([]);

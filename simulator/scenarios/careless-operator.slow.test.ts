@@ -104,7 +104,7 @@ test.each<{ story: string; brokers: number; steps: Untimed<Step>[] }>([
   expect(result.counts).not.toHaveProperty('runs that needed an operator');
 });
 
-test.each([2, 3, 4])('%i brokers that start together from copies of different ages serve the latest one (C7)', {
+test.each([2, 3, 4])('%i brokers that start together from disk copies of different ages serve the data of the newest copy (C7)', {
   timeout: 120_000,
 }, async (count) => {
   const names = allHosts.slice(0, count);
@@ -145,7 +145,7 @@ test('two runs of the same seed have the same events', { timeout: 120_000 }, asy
   expect(again.digest).toBe(once.digest);
 });
 
-test('a restored voter names quorum recover if one of its voters has a new disk, and the other is retired (C7)', {
+test('a restored voter recommends quorum recover if one other voter has a new disk and the third is retired (C7)', {
   timeout: 120_000,
 }, async () => {
   const changes = [
@@ -163,7 +163,7 @@ test('a restored voter names quorum recover if one of its voters has a new disk,
   expect(result.counts['times that the operator ran quorum recover']).toBe(1);
 });
 
-test('a broker that is restored from before the retirement of its only voter recovers when that voter starts (C7)', {
+test('a broker restored from a copy whose only voter was later retired recovers when that voter starts again (C7)', {
   timeout: 120_000,
 }, async () => {
   const result = await runSteps(2, [

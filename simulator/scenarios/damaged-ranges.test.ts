@@ -99,7 +99,7 @@ scenario(
   },
 );
 
-scenario('replicas that each lose another segment end with all records (S14)', three, async (cluster) => {
+scenario('replicas that each lose a different segment all get their records back (S14)', three, async (cluster) => {
   await cluster.createTopic('orders');
   for (const values of ['ab', 'cd', 'ef', 'gh']) {
     await write(cluster, values);
@@ -282,7 +282,7 @@ scenario('a follower that lacks a large segment copies the log from its intact l
 
 const single = { brokers: 1, seeds: 1, cannotRecover: true };
 
-scenario('a single broker reports its removed first segment, and topic recover gives it up', single, async (cluster) => {
+scenario('a single broker reports its missing first segment, and topic recover accepts the loss', single, async (cluster) => {
   await createCompactedTopic(cluster);
   loseSegment(cluster, 'broker-1', 0, 'removed');
   cluster.start('broker-1');
@@ -328,24 +328,28 @@ async function expectObstacle(cluster: ScenarioCluster, name: string, cause: str
   return plan;
 }
 
-scenario('a damaged leader names the broker that is down, and advises no loss', three, async (cluster) => {
-  await cluster.createTopic('orders', { replicationFactor: 2, configs: { 'min.insync.replicas': '1' } });
-  await write(cluster, 'abc');
-  const [leader, follower] = [cluster.leaderOf('orders'), cluster.followersOf('orders')[0]!];
-  cluster.crash(follower);
-  await write(cluster, 'd');
-  const { location } = logOn(cluster, leader).segments.active;
-  cluster.crash(leader);
-  cluster.world.node(leader).disk.flipBit(location, 18);
-  cluster.cluster.damagedReplicas.add(`${leader}:orders-0`);
-  cluster.start(leader);
-  await cluster.runForMs(5000);
+scenario(
+  'a damaged leader reports that a broker that is down may have the records, and does not advise accepting the loss',
+  three,
+  async (cluster) => {
+    await cluster.createTopic('orders', { replicationFactor: 2, configs: { 'min.insync.replicas': '1' } });
+    await write(cluster, 'abc');
+    const [leader, follower] = [cluster.leaderOf('orders'), cluster.followersOf('orders')[0]!];
+    cluster.crash(follower);
+    await write(cluster, 'd');
+    const { location } = logOn(cluster, leader).segments.active;
+    cluster.crash(leader);
+    cluster.world.node(leader).disk.flipBit(location, 18);
+    cluster.cluster.damagedReplicas.add(`${leader}:orders-0`);
+    cluster.start(leader);
+    await cluster.runForMs(5000);
 
-  await expectObstacle(cluster, leader, `broker ${follower.at(-1)} may have offsets 0 to 0, but is down`);
+    await expectObstacle(cluster, leader, `broker ${follower.at(-1)} may have offsets 0 to 0, but is down`);
 
-  cluster.start(follower);
-  expect(await readValues(cluster)).toBe('abcd');
-});
+    cluster.start(follower);
+    expect(await readValues(cluster)).toBe('abcd');
+  },
+);
 
 scenario("a broker says why it cannot use the bucket's copy", { ...withBucket, cannotRecover: true }, async (cluster) => {
   await createCompactedTopic(cluster);

@@ -181,7 +181,7 @@ scenario('a reassignment ends although its successors always lag', manual, async
   expect(writer.longestPauseMs).toBeLessThan(2000);
 });
 
-scenario('P17: a stopping leader passes over a follower that lags', manual, async (cluster) => {
+scenario('P17: a stopping leader does not choose a lagging follower as its successor', manual, async (cluster) => {
   const [leader, preferred, third] = await setUp(cluster);
   delay(cluster, preferred, 3000);
   const writer = new Writer(cluster, { intervalMs: 50 });
@@ -263,24 +263,28 @@ scenario('P17: a leader without a response to its proposal acknowledges only com
   await writer.expectNoLoss();
 });
 
-scenario('P17: a cancelled reassignment lets its added leader hand over', { ...manual, brokers: 5 }, async (cluster) => {
-  await cluster.createTopic('orders', { replicationFactor: 2 });
-  const original = cluster.partitionImage('orders').replicas;
-  const [added, absent] = cluster.names.filter((name) => !original.includes(idOf(cluster, name))) as [string, string];
-  const target = [idOf(cluster, added), idOf(cluster, absent)];
-  cluster.disconnect(absent, cluster.leaderOf('orders'));
-  cluster.disconnect(absent, added);
-  await cluster.startReassignment('orders', target);
-  await cluster.waitUntil(() => cluster.partitionImage('orders').isr.includes(target[0]!));
-  expect(await elect(cluster)).toBe('NONE');
-  for (const id of original) delay(cluster, cluster.cluster.hostNameOf(id)!, 60);
-  const writer = new Writer(cluster, { intervalMs: 20 });
-  await cluster.runForMs(500);
+scenario(
+  'P17: if a reassignment is cancelled, a leader that it has added hands over its leadership',
+  { ...manual, brokers: 5 },
+  async (cluster) => {
+    await cluster.createTopic('orders', { replicationFactor: 2 });
+    const original = cluster.partitionImage('orders').replicas;
+    const [added, absent] = cluster.names.filter((name) => !original.includes(idOf(cluster, name))) as [string, string];
+    const target = [idOf(cluster, added), idOf(cluster, absent)];
+    cluster.disconnect(absent, cluster.leaderOf('orders'));
+    cluster.disconnect(absent, added);
+    await cluster.startReassignment('orders', target);
+    await cluster.waitUntil(() => cluster.partitionImage('orders').isr.includes(target[0]!));
+    expect(await elect(cluster)).toBe('NONE');
+    for (const id of original) delay(cluster, cluster.cluster.hostNameOf(id)!, 60);
+    const writer = new Writer(cluster, { intervalMs: 20 });
+    await cluster.runForMs(500);
 
-  await cluster.reassign('orders', original);
+    await cluster.reassign('orders', original);
 
-  await writer.expectNoLoss();
-});
+    await writer.expectNoLoss();
+  },
+);
 
 scenario(
   'a damaged leader without room for its repair hands over, and returns only after the repair',

@@ -126,7 +126,7 @@ test('a majority waits for the third voter at a cold start, but not after a fail
   expect(await until(() => cluster.controller !== undefined)).toBeLessThan(3000);
 });
 
-test.each([2, 3, 4])('the latest of %i copies of different ages wins, although its broker starts last (C7)', async (count) => {
+test.each([2, 3, 4])('of %i disk copies of different ages, the newest wins although its broker starts last (C7)', async (count) => {
   const names = allHosts.slice(0, count);
   const { cluster, hosts, until, createTopicOn } = await startTwoClusters(names);
   await until(() => cluster.broker('broker-1')!.raft.committedVoters.length % 2 === 1);
@@ -210,7 +210,7 @@ test('a new broker joins the running cluster, although a broker of the replaced 
   expect(hosts.clusterIdOn(leftOver)).not.toBe(hosts.clusterIdOn('broker-1'));
 });
 
-test('a broker fails its probe if it has connected to new disks just before they founded another cluster (C2)', async () => {
+test('a broker fails its probe if it connected to brokers with new disks just before they formed another cluster (C2)', async () => {
   const { cluster, hosts, until } = await startTwoClusters();
   const leftOver = 'broker-4';
   cluster.start(leftOver);

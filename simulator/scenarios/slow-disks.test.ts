@@ -173,19 +173,23 @@ scenario(
   },
 );
 
-scenario('L8: a leader whose load slows down every disk moves once, returns, and stays', limited, async (cluster) => {
-  await cluster.createTopic('orders');
-  const leaders = [cluster.leaderOf('orders')];
-  for (const [name, disk] of cluster.limitedDisks) disk.extraSyncMs = () => (cluster.leaderOf('orders') === name ? 200 : 0);
+scenario(
+  'L8: if the load slows down the disk of any leader, leadership moves once, moves back, and then stays',
+  limited,
+  async (cluster) => {
+    await cluster.createTopic('orders');
+    const leaders = [cluster.leaderOf('orders')];
+    for (const [name, disk] of cluster.limitedDisks) disk.extraSyncMs = () => (cluster.leaderOf('orders') === name ? 200 : 0);
 
-  await repeatFor(cluster, 120_000, async () => {
-    await write(cluster);
-    if (cluster.leaderOf('orders') !== leaders.at(-1)) leaders.push(cluster.leaderOf('orders'));
-  });
+    await repeatFor(cluster, 120_000, async () => {
+      await write(cluster);
+      if (cluster.leaderOf('orders') !== leaders.at(-1)) leaders.push(cluster.leaderOf('orders'));
+    });
 
-  expect(leaders).toEqual([leaders[0], expect.any(String), leaders[0]]);
-  expect(markedBrokers(cluster)).toEqual([]);
-});
+    expect(leaders).toEqual([leaders[0], expect.any(String), leaders[0]]);
+    expect(markedBrokers(cluster)).toEqual([]);
+  },
+);
 
 scenario(
   'L8: only one of two slow disks is marked, and the other one after the first has died',

@@ -84,24 +84,28 @@ scenario('a share group starts with the tiered records', sharing, async (cluster
   expect(claimed?.records.map(({ record }) => String(record.value))).toEqual(['a', 'b']);
 });
 
-scenario('a damaged pack is named, never served or skipped, and read again after its repair (KAFKA-15511)', single, async (cluster) => {
-  const bench = await TieringBench.create(cluster);
-  await bench.produceAndTier('a');
-  await cluster.runForMs(500);
-  await bench.produceAndTier('bc');
-  const [name] = bench.packsWith('a');
-  const intact = cluster.store.objects.get(name!)!;
-  cluster.store.objects.set(name!, Buffer.from(intact).map((byte) => byte ^ Number(byte === 'a'.charCodeAt(0))) as Buffer);
+scenario(
+  'a damaged pack is reported, is never served or skipped, and is readable after its repair (KAFKA-15511)',
+  single,
+  async (cluster) => {
+    const bench = await TieringBench.create(cluster);
+    await bench.produceAndTier('a');
+    await cluster.runForMs(500);
+    await bench.produceAndTier('bc');
+    const [name] = bench.packsWith('a');
+    const intact = cluster.store.objects.get(name!)!;
+    cluster.store.objects.set(name!, Buffer.from(intact).map((byte) => byte ^ Number(byte === 'a'.charCodeAt(0))) as Buffer);
 
-  const failed = await bench.fetch([0n]);
+    const failed = await bench.fetch([0n]);
 
-  expect(failed).toMatchObject({ errorCode: 'KAFKA_STORAGE_ERROR', values: [''] });
-  expect(failed.tookMs).toBeGreaterThan(400);
-  expect(cluster.timeline.lines.join('\n')).toContain(`could not read orders-0 from the bucket at offset 0: memory:/${name} is damaged`);
-  expect((await bench.fetch([1n])).values).toEqual(['b']);
-  cluster.store.objects.set(name!, intact);
-  expect(await bench.readAll()).toBe('abc');
-});
+    expect(failed).toMatchObject({ errorCode: 'KAFKA_STORAGE_ERROR', values: [''] });
+    expect(failed.tookMs).toBeGreaterThan(400);
+    expect(cluster.timeline.lines.join('\n')).toContain(`could not read orders-0 from the bucket at offset 0: memory:/${name} is damaged`);
+    expect((await bench.fetch([1n])).values).toEqual(['b']);
+    cluster.store.objects.set(name!, intact);
+    expect(await bench.readAll()).toBe('abc');
+  },
+);
 
 const limits = { ...defaultBucketLimits, mergedExtents: 3, mergeIntervalMs: 6000, sweepIntervalMs: 1000 };
 
@@ -141,18 +145,22 @@ const transactional = tieringOptions({
   properties: { 'transaction.state.log.num.partitions': '1' },
 });
 
-scenario('an open transaction stays local, and an aborted one is hidden when it is tiered', transactional, async (cluster) => {
-  const transactions = await TransactionTestBench.createWithOrdersTopic(cluster, { configs: tieredConfigs });
-  const bench = new TieringBench(cluster, cluster.cluster.latestImage!.topics.byName('orders')!.id);
-  const [slow, fast] = [await transactions.startProducer('slow'), await transactions.startProducer('fast')];
-  await transactions.beginAndWrite(slow);
-  const committed = [await transactions.runTransaction(fast), await transactions.runTransaction(fast)];
-  await cluster.runForMs(1500);
-  expect(bench.leader().log.logStartOffset).toBe(0n);
+scenario(
+  'an open transaction stays on the local disk, and an aborted transaction stays hidden after it is tiered',
+  transactional,
+  async (cluster) => {
+    const transactions = await TransactionTestBench.createWithOrdersTopic(cluster, { configs: tieredConfigs });
+    const bench = new TieringBench(cluster, cluster.cluster.latestImage!.topics.byName('orders')!.id);
+    const [slow, fast] = [await transactions.startProducer('slow'), await transactions.startProducer('fast')];
+    await transactions.beginAndWrite(slow);
+    const committed = [await transactions.runTransaction(fast), await transactions.runTransaction(fast)];
+    await cluster.runForMs(1500);
+    expect(bench.leader().log.logStartOffset).toBe(0n);
 
-  await transactions.endTransaction(slow, false);
-  committed.push(await transactions.runTransaction(fast));
-  await bench.waitForLocalStart(6n);
+    await transactions.endTransaction(slow, false);
+    committed.push(await transactions.runTransaction(fast));
+    await bench.waitForLocalStart(6n);
 
-  expect(await transactions.readAndCheckAll()).toEqual(committed);
-});
+    expect(await transactions.readAndCheckAll()).toEqual(committed);
+  },
+);

@@ -150,7 +150,7 @@ scenario('disabling tiering deletes the tiered records, and keeps the local ones
   expect(await bench.readAll()).toBe('cde');
 });
 
-scenario('an empty bucket in place of the right one deletes nothing', single, async (cluster) => {
+scenario('nothing is deleted if an empty bucket replaces the correct bucket', single, async (cluster) => {
   const bench = await TieringBench.create(cluster);
   await bench.produceAndTier('abc');
   const [name] = cluster.names;

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import { scenario } from './scenario.ts';
 
-scenario('a spare broker gets the vote of a broker that has been down for a minute', { brokers: 4, seeds: 1 }, async (cluster) => {
+scenario('a spare broker replaces a voter that has been down for a minute', { brokers: 4, seeds: 1 }, async (cluster) => {
   const voters = () => cluster.cluster.running[0]!.raft.committedVoters.map(({ id }) => `broker-${id}`);
   await cluster.waitUntil(() => voters().length === 3, undefined, 40_000);
   const before = voters();

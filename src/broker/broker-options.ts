@@ -23,9 +23,12 @@ export interface BrokerOptions {
   readonly http?: (backend: BrokerBackend) => HttpListener;
   /** Intercepts each client request before its handler runs, and decides how to respond. Used to inject faults in tests. */
   readonly intercept?: Interceptor;
-  /** Gets a sentence for each error that a client receives, and for each refused connection. */
+  /** Called with a message for each error that a client receives, and for each refused connection. */
   readonly onClientProblem?: (text: string) => void;
-  /** Where a consumer continues if it fetches an earlier offset. A test cluster skips the records that its reset has deleted. */
+  /**
+   * The offset at which a consumer continues if it fetches an earlier offset. A test cluster uses it to skip the records that its reset has
+   * deleted.
+   */
   readonly firstOffsetOf?: (topicId: string, partition: number) => bigint;
   /**
    * Maps broker addresses in the metadata log to the current addresses. Needed if brokers start from copied data directories and use other

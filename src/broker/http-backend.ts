@@ -48,7 +48,7 @@ export function createHttpBackend({
     clusterId: advertised.clusterId,
     brokers: () => cluster.metadata.brokers.all(),
     readiness: () => status.readiness(),
-    // Waiting does not help a retired broker. Its HTTP clients should try another one at once.
+    // Do not wait if this broker is retired, so that its HTTP clients try another broker at once.
     whenReady: (timeoutMs: number) => status.whenReadyForRequest(cluster.clock, timeoutMs),
     broker: {
       id: cluster.nodeId,

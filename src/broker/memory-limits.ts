@@ -19,9 +19,12 @@ const maxSessionPartitions = 100_000;
 const maxProducers = 1_000_000;
 /** The maximum of socket.request.max.bytes. */
 const maxFrameBytes = 100 * MiB;
-/** Memory above `idleBytes` for each byte of the largest request. Several users may send one, and the log copies its records. */
+/**
+ * Bytes of memory above `idleBytes` per byte of the largest request. Several users may each send such a request, and the log copies the
+ * records.
+ */
 const memoryPerFrameByte = 6;
-/** Even the smallest broker accepts this part of the largest request: 5 MiB, and 5,000 list elements. */
+/** Even the smallest broker accepts this fraction of the largest request: 5 MiB, and 5,000 list elements. */
 const minRequestScale = 1 / 20;
 /** The JSON of a record may have two million values, of 80 bytes each. */
 const maxThreadHeapBytes = 224 * MiB;
@@ -101,12 +104,15 @@ export function threadHeapBytesOf(totalBytes: number): number | undefined {
   return scale < 1 ? Math.max(minThreadHeapBytes, maxThreadHeapBytes * scale) : undefined;
 }
 
-/** The part of each largest size that a broker with this memory can afford. */
+/** The fraction of the maximum request limits that a broker with this much memory can afford. */
 function scaleOf(totalBytes: number): number {
   return Math.max(minRequestScale, Math.min((totalBytes - idleBytes) / memoryPerFrameByte / maxFrameBytes, 1));
 }
 
-/** Says how much memory lets a broker accept a request of this size. Without a size, it is the memory that lifts all derived limits. */
+/**
+ * Returns advice on the memory that a broker needs to accept a request of this size. The default size gives the memory that lifts all
+ * derived limits.
+ */
 export function adviseMemory(frameBytes = maxFrameBytes): string {
   const mebibytes = Math.floor((idleBytes + frameBytes * memoryPerFrameByte - 1) / MiB) + 1;
   return `raise memory.max.bytes, and any memory limit of the container, to ${mebibytes * MiB} (${mebibytes} MiB)`;

@@ -1,4 +1,4 @@
-/** Everything that a feature of the broker can use, and the part of it that the handlers of each feature get. */
+/** The services that the features of a broker can use, and the subset that the handlers of each feature get. */
 
 import type { Cluster } from '#client';
 import type { StateMemory, TransactionService } from '#coordinators';

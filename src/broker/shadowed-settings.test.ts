@@ -25,7 +25,7 @@ test.each([
   ['transaction.state.log.segment.bytes=3000000', undefined, 'config set topic __transaction_state segment.bytes=3000000'],
   ['transaction.state.log.replication.factor=3', undefined, 'topic alter __transaction_state --replication-factor=3'],
   ['transaction.state.log.num.partitions=2', undefined, 'must keep its 1 partition. Remove the setting'],
-])('the start setting %s with the stored value %s gets the advice "%s"', (setting, stored, advice) => {
+])('the startup setting %s with the stored value %s gets the advice "%s"', (setting, stored, advice) => {
   expect(explain(setting, stored)).toEqual([expect.stringContaining(advice)]);
 });
 
@@ -39,6 +39,6 @@ test.each([
   ['transaction.state.log.replication.factor=4', undefined],
   ['transaction.state.log.num.partitions=1', undefined],
   ['offsets.topic.num.partitions=7', undefined],
-])('the start setting %s with the stored value %s gets no warning', (setting, stored) => {
+])('the startup setting %s with the stored value %s gets no warning', (setting, stored) => {
   expect(explain(setting, stored)).toEqual([]);
 });

@@ -1,13 +1,13 @@
 /**
- * Start settings without effect, because the cluster has stored a value by itself. They only get a warning. Brokers may start with different
- * values, and the one that restarts last must not change the whole cluster.
+ * Finds startup settings that have no effect, because the cluster has stored its own value. They cause only a warning. Brokers may start
+ * with different values, and the broker that restarts last must not change the whole cluster.
  */
 import { type ConfigName, type EffectiveConfigs, type MetadataImage, replicationFactorOf, selfStoredConfigs } from '#metadata';
 import { pluralize } from '#notation';
 import { commandLine } from '#platform/command-line.ts';
 import { type InternalTopic, offsetsTopic, ownMinIsr, shareStateTopic, transactionsTopic } from './coordination/internal-topics.ts';
 
-/** Returns a warning for each such setting, with the command that applies it. */
+/** Returns a warning for each shadowed startup setting, with the command that applies it. */
 export function explainShadowedSettings(image: MetadataImage, configs: EffectiveConfigs): string[] {
   return [
     ...selfStoredConfigs.flatMap((name) => explainClusterValue(name, image, configs)),
@@ -19,7 +19,7 @@ function explainClusterValue(name: (typeof selfStoredConfigs)[number], image: Me
   const values = configs.brokerConfigFallbacks(image, name);
   const from = (source: string) => values.find((each) => each.source === source)?.value?.trim();
   const wanted = from('static');
-  // Only the controller's start value of min.insync.replicas is stored. That of other brokers never applies.
+  // Only the controller's startup value of min.insync.replicas is stored. The values of other brokers never apply.
   const used = from('dynamic-default-broker') ?? (name === 'min.insync.replicas' ? from('default') : undefined);
   if (wanted === undefined || used === undefined || used === wanted || Number(used) === Number(wanted)) return [];
   const command = commandLine`config set broker default ${name}=${wanted} --bootstrap-server=HOST:PORT`;
@@ -41,7 +41,8 @@ function* explainTopicValues(topic: InternalTopic, image: MetadataImage, configs
 
   const replicas = replicationFactorOf(partitions[0]!);
   const factor = wantedOf(topic.replicationFactor);
-  // A cluster that has grown has more replicas than its first settings say, and a small one cannot have more.
+  // Warn only about missing replicas that the cluster could add. A cluster that has grown has more replicas than its first settings say,
+  // and a small cluster cannot have more.
   if (factor !== undefined && factor > replicas && factor <= image.brokers.all().length) {
     const command = commandLine`topic alter ${name} --replication-factor=${factor} --bootstrap-server=HOST:PORT`;
     yield describe(topic.replicationFactor, factor, `topic ${name} has ${pluralize(replicas, 'replica')}`, command);

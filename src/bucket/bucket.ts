@@ -6,7 +6,7 @@ import { decodeEntry, type Entry, type Extent, encodeEntry } from './format.ts';
 import { expiringName, folders, numberedName, sequenceOfNumbered } from './names.ts';
 import { Seal } from './seal.ts';
 
-/** A bucket as the user has named it. */
+/** The bucket as the user has configured it. */
 export interface BucketAccess {
   readonly store: ObjectStore;
   /** Encrypts all objects. At least 32 random bytes. */
@@ -14,13 +14,13 @@ export interface BucketAccess {
 }
 
 const parallelReads = 8;
-/** A listing asks for this many more names, so that a few foreign files need no second request. */
+/** Number of extra names that a listing requests, so that a few foreign files do not cause a second request. */
 const spareNames = 9;
 /** Extents of one pack are read with one request if at most this many bytes are between them. */
 const maxSkippedBytes = 128 * 1024;
-/** A sweep deletes the probe of a broker that was killed after this time. */
+/** Lifetime of a probe object. If its broker was killed, a sweep deletes the probe after this time. */
 const probeLifetimeMs = 10 * 60_000;
-/** Of a long run of missing entries, only the newest ones are tried again. */
+/** Maximum number of entries that are retried in a long run of missing entries. Only the newest are retried. */
 const maxRetriedEntries = 20;
 const maxRepairs = 5;
 
@@ -34,7 +34,7 @@ export class Bucket {
   readonly seal: Seal;
   readonly clock: Clock;
   readonly random: Random;
-  /** False until {@link probe} has seen it. Uploads are read back until then. */
+  /** True once {@link probe} has seen the store reject a damaged upload. Until then, each upload is read back. */
   #rejectsDamagedUploads = false;
 
   constructor({ store, key }: BucketAccess, { clock, random }: { readonly clock: Clock; readonly random: Random }) {
@@ -117,7 +117,8 @@ export class Bucket {
 
   /** Reads the newest intact catalog, and the entries after it. Skips damaged objects, and lists them in {@link Catalog.unreadable}. */
   async loadCatalog(): Promise<Catalog> {
-    // A running cluster may delete a catalog and its entries while they are read. Its next catalog is then complete.
+    // Load again if something was unreadable, because a running cluster may delete a catalog and its entries while they are read. Its next
+    // catalog is then complete.
     const first = await this.#loadCatalog();
     return first.unreadable.size === 0 ? first : this.#loadCatalog();
   }
@@ -132,7 +133,7 @@ export class Bucket {
     return known.unreadable.size === damaged ? known : this.loadCatalog();
   }
 
-  /** Tries entries and stored catalogs again. */
+  /** Whether any of these unreadable entries and stored catalogs can be read now. */
   async isAnyReadable(objects: Iterable<UnreadableObject>): Promise<boolean> {
     for (const { object, sequence } of [...objects]) {
       const entry = await this.readEntry(sequence, object.startsWith(folders.entries) ? 'entries' : 'catalogs').catch(returnDamage);
@@ -151,14 +152,17 @@ export class Bucket {
     return this.clock.scheduler.run(decodeEntry(this.#open(await this.#get(object), { object, position: 0 })));
   }
 
-  /** Writes an entry or a catalog. @returns false if its sequence number is taken */
+  /** Writes an entry or a catalog. @returns false if its sequence number is already in use */
   async writeEntry(entry: Entry, folder: 'entries' | 'catalogs' = 'entries'): Promise<boolean> {
     const object = numberedName(folder, entry.sequence);
     const content = await this.clock.scheduler.run(encodeEntry(entry));
     return this.#putIfAbsent(object, this.seal.seal(content, { object, position: 0 }));
   }
 
-  /** Reads many extents with few requests. The caller limits their total size. @returns the batches or the damage of each */
+  /**
+   * Reads many extents with few requests. The caller limits their total size. @returns for each extent, its batches or the error that
+   * describes its damage
+   */
   async readExtents(extents: readonly Extent[]): Promise<(Buffer | DamagedBackupError)[]> {
     const results = new Map<Extent, Buffer | DamagedBackupError>();
     const read = async ({ object, position, end, members }: Span) => {
@@ -172,7 +176,10 @@ export class Bucket {
     return extents.map((extent) => results.get(extent)!);
   }
 
-  /** A catalog that lacks an entry does not count once that entry is back. No sweep has deleted the catalog before it. */
+  /**
+   * Skips a stored catalog that was written without an entry, if that entry is readable again. The previous catalog still exists, because
+   * no sweep has deleted it.
+   */
   async #loadCatalog(): Promise<Catalog> {
     const catalog = new Catalog();
     let base: Entry | undefined;
@@ -243,7 +250,10 @@ export class Bucket {
     return content;
   }
 
-  /** After a truncation, the last extent of a log shares its block with the previous log, and ends earlier than the block. */
+  /**
+   * Decodes a block, and cuts it at the end of the extent. After a truncation, the last extent of a log shares its block with the previous
+   * log, and ends before the block does.
+   */
   #openExtent(block: Buffer, extent: Extent): Buffer | DamagedBackupError {
     try {
       return batchesBelow(this.#open(block, extent), extent.endOffset);
@@ -263,7 +273,7 @@ export function batchesBelow(records: Buffer, endOffset: bigint): Buffer {
   return records.subarray(0, end);
 }
 
-/** For `.catch(returnDamage)`, where damage is a result. */
+/** Use as `.catch(returnDamage)` to get a DamagedBackupError as the result instead of an exception. */
 export function returnDamage(error: unknown): DamagedBackupError {
   if (error instanceof DamagedBackupError) return error;
   throw error;

@@ -40,14 +40,14 @@ test('an extent keeps its start if a later one overlaps only its end', () => {
   expect([packsOf(catalog), findHole(catalog.log(1)!, header(0n, 12n))]).toEqual([['a', 'b', 'b', 'c'], undefined]);
 });
 
-test('an extent with deleted records stays until the last restore point with them has expired', () => {
+test('an extent with deleted records stays until the last restore point that contains them has expired', () => {
   const catalog = apply(apply(threeExtents(), {}), { logs: [header(4n, 9n)] });
 
   expect(packsOf(apply(catalog, { oldestSequence: 2 }))).toEqual(['a', 'b', 'b']);
   expect(packsOf(apply(catalog, { oldestSequence: 3 }))).toEqual(['b', 'b']);
 });
 
-test('a closed log stays until the last restore point with it has expired, and its id is not used again', () => {
+test('a closed log stays until the last restore point that contains it has expired, and its id is not reused', () => {
   const catalog = apply(threeExtents(), { logs: [header(0n, 9n, { closedAt: 2 })] });
 
   expect(catalog.openLogs()).toEqual([]);

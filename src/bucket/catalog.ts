@@ -2,7 +2,7 @@ import { firstIndexWhere, type Steps } from '#platform';
 import type { Entry, EntryHead, Extent, LogHeader, LogRange, PointReference } from './format.ts';
 import { folders } from './names.ts';
 
-/** More logs than one entry can create. */
+/** Upper bound on the number of logs that one entry can create. */
 const maxLogsPerEntry = 2 ** 18;
 
 /** An entry or a stored catalog that could not be read. */
@@ -55,10 +55,9 @@ export function findHole(log: StoredLog, { startOffset, endOffset }: { startOffs
 }
 
 /**
- * Says where in the bucket the records of each log are. It is the result of all entries so far, and does no I/O.
- *
+ * The index of where each log's records are in the bucket. It is the result of all entries so far, and does no I/O.
  * **Invariant: the catalog has an extent for each offset in each restore point from `oldestSequence` on.** A log only grows, so all restore
- * points share its extents. Merging replaces extents by others with the same records.
+ * points share its extents. Merging replaces extents with others that have the same records.
  */
 export class Catalog {
   /** The last applied entry; undefined for an empty bucket. */
@@ -112,7 +111,10 @@ export class Catalog {
     return this.#logs.get(this.#openIds.get(partitionKey(partition)) ?? 0);
   }
 
-  /** Notes objects that cannot be read. Later logs get other ids than theirs, so that they can still be applied when they are back. */
+  /**
+   * Records objects that cannot be read. Later logs avoid the log ids that these objects may use, so the objects can still be applied if
+   * they become readable again.
+   */
   skip(objects: readonly UnreadableObject[]): void {
     const { unknownSequence } = this;
     for (const unreadable of objects) this.unreadable.set(unreadable.object, unreadable);
@@ -132,7 +134,7 @@ export class Catalog {
     if (hasExpired) for (const log of this.#logs.values()) yield this.#expire(log, head.oldestSequence);
   }
 
-  /** The entry from which an empty catalog rebuilds this one. */
+  /** Returns an entry that rebuilds this catalog when it is applied to an empty catalog. */
   toEntry(): Entry {
     const logs = [...this.#logs.values()];
     const gaps = this.unknownSequence === 0 ? {} : { unreadable: [...this.unreadable.values()], maxLogId: this.#maxLogId };
@@ -144,7 +146,10 @@ export class Catalog {
     return this.#marks.findLast(({ timeMs }) => timeMs <= expiredUpToMs)?.sequence ?? this.head?.oldestSequence ?? 0;
   }
 
-  /** The size of each pack, and how much of it the logs still need. @param oldestSequence leaves out what only earlier points need */
+  /**
+   * The size of each pack, and how much of it the logs still need. @param oldestSequence excludes data that only earlier restore points
+   * need
+   */
   *measurePacks(oldestSequence = 0): Steps<Map<string, { bytes: number; usedBytes: number }>> {
     const packs = new Map<string, { bytes: number; usedBytes: number }>();
     for (const { extents, closedAt } of [...this.#logs.values()]) {
@@ -168,7 +173,7 @@ export class Catalog {
     const key = partitionKey(log);
     const openId = this.#openIds.get(key);
     if (log.closedAt === 0) {
-      // The entry that has closed the previous log may be damaged.
+      // Close the previous log if it is still open, because the entry that closed it may be damaged.
       if (openId !== undefined && openId !== log.id) this.#logs.set(openId, { ...this.#logs.get(openId)!, closedAt: sequence });
       this.#openIds.set(key, log.id);
     } else if (openId === log.id) this.#openIds.delete(key);
@@ -177,7 +182,10 @@ export class Catalog {
       extents[index] = { ...extents[index]!, expiredAt: sequence };
   }
 
-  /** Keeps later entries from using a log id or offsets of a damaged entry again. Its restore points would then get other records. */
+  /**
+   * Keeps later entries from reusing a log id or offsets of a damaged entry. Otherwise, the restore points of the damaged entry would get
+   * different records.
+   */
   #reserve({ logId, endOffset }: LogRange): void {
     this.#maxLogId = Math.max(this.#maxLogId, logId);
     const log = this.#logs.get(logId);
@@ -190,7 +198,8 @@ export class Catalog {
     if (log === undefined) return;
     let first = extentIndexOf(log, extent.baseOffset);
     const overlapped = log.extents[first];
-    // An uploader that could not read an entry continues before the end of the log. The start of a merged extent must stay.
+    // Keep the start of an overlapped extent, which may be a merged one. The overlap occurs when an uploader that could not read an entry
+    // continues before the end of the log.
     if (overlapped !== undefined && overlapped.baseOffset < extent.baseOffset)
       log.extents[first++] = { ...overlapped, endOffset: extent.baseOffset };
     let end = first;
@@ -206,7 +215,10 @@ export class Catalog {
   }
 }
 
-/** Whether no restore point from `oldestSequence` on needs what an entry has retired. @param retiredAt 0 if none has */
+/**
+ * Whether a retired item is no longer needed by any restore point from `oldestSequence` on. @param retiredAt the entry that retired the
+ * item; 0 if it is not retired
+ */
 function isOver(retiredAt: number, oldestSequence: number): boolean {
   return retiredAt > 0 && retiredAt <= oldestSequence;
 }

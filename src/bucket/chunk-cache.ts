@@ -3,12 +3,12 @@ import { type Clock, Semaphore, type Timer, waitUpTo } from '#platform';
 /** A new chunk is not evicted for this long, unless it was read to its end. Otherwise, many readers would only evict each other's chunks. */
 const protectedMs = 1000;
 /**
- * A download leaves the queue if no reader has asked for it for this long. Otherwise, each fetch of a slow consumer would download a chunk of
- * each of its partitions, and most of them would be evicted unread.
+ * A queued download is dropped if no reader has asked for it for this long. Otherwise, each fetch of a slow consumer would download a chunk
+ * for every partition, and most chunks would be evicted unread.
  */
 const abandonedMs = 1000;
 const idleMs = 30_000;
-/** Smaller chunks count as this large, which limits their number. */
+/** Minimum size that a chunk counts for in the cache, which limits the number of chunks. */
 const minChargedBytes = 32 * 1024;
 const parallelDownloads = 8;
 
@@ -36,7 +36,7 @@ interface Slot extends ChunkPlace {
   usedAt: number;
 }
 
-/** The downloaded batches of tiered partitions. Its size limit includes the running downloads, so further ones wait in a queue. */
+/** The downloaded batches of tiered partitions. The size limit includes running downloads, so further downloads wait in a queue. */
 export class ChunkCache {
   readonly #clock: Clock;
   readonly #maxBytes: number;

@@ -6,7 +6,7 @@ import type { RestorePoint } from './restore-source.ts';
 
 const offsetCommitKeyVersion = 1;
 
-/** A committed offset that a restored partition does not reach. */
+/** A committed offset that is beyond the end of its restored partition. */
 export interface OffsetBeyondEnd {
   readonly group: string;
   readonly topic: string;

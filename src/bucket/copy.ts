@@ -38,7 +38,8 @@ export async function copyBackup(source: RestoreSource, target: Bucket, { signal
     entry.prefixId === head.prefixId && entry.sequence === head.sequence && entry.writtenAtMs === head.writtenAtMs;
   if (copied !== undefined && !isSame(copied)) throw new BucketError(`${target.store.location} has another backup. Use an empty prefix`);
   await target.probe();
-  // The wall clock only saves the wait beside a running cluster. It proves no silence, because clocks differ.
+  // Use the wall clock only to skip the wait while the cluster seems to be running. It cannot prove that the cluster is silent, because
+  // clocks differ.
   const seemsRunning = !head.isReleased && Math.abs(bucket.clock.now() - head.writtenAtMs) < takeOverDelayMs(head);
   const silence = new Silence();
   const remainingMs = () => silence.remainingMs(bucket.clock.monotonic(), catalog);
@@ -65,7 +66,7 @@ export async function copyBackup(source: RestoreSource, target: Bucket, { signal
     await source.renewLease();
   }
 
-  // The newest entry gets all logs and extents, so the others need only their restore points.
+  // The newest entry gets all logs and extents, so the other entries need only their restore points.
   const items = { logs: whole.logs, extents: extents.sort((a, b) => Number(a.baseOffset - b.baseOffset)) };
   await target.writeEntry({ ...(await bucket.readEntry(head.sequence)), ...items });
   await target.writeEntry({ ...whole, ...items }, 'catalogs');

@@ -7,10 +7,10 @@ import type { PartitionId } from './source.ts';
 /** The oldest restore point advances in this many steps per retention time. */
 const marksPerRetention = 256;
 
-/** Another entry has taken the sequence number: one of another broker, or one of this broker whose response was lost. */
+/** Another entry already has this sequence number. Either another broker wrote it, or this broker did and the response was lost. */
 export class EntryConflictError extends Error {}
 
-/** The fields of an entry that do not follow from its changes. */
+/** The fields of an entry that cannot be derived from its changes. */
 export interface EntryContext
   extends Pick<
     EntryHead,
@@ -29,14 +29,14 @@ export interface EntryContext
   readonly retentionNowMs: number;
 }
 
-/** Collects the changes of the next entry. Nothing counts until {@link commit} has written it. */
+/** Collects the changes of the next entry. They take effect only when {@link commit} has written the entry. */
 export class EntryWriter {
   readonly sequence: number;
   readonly packs: PackWriter;
   readonly #bucket: Bucket;
   readonly #catalog: Catalog;
   readonly #logs = new Map<number, LogHeader>();
-  /** The open logs that this entry changes. Undefined for a closed one. */
+  /** The open logs that this entry changes. The value is undefined for a log that this entry closes. */
   readonly #open = new Map<string, LogHeader | undefined>();
   readonly #sharedExtents: Extent[] = [];
   #maxLogId: number;
@@ -77,9 +77,9 @@ export class EntryWriter {
   }
 
   /**
-   * Writes the packs, then the entry, and applies it to the catalog.
-   * @param problems with a list, the entry contains the offsets of all open logs. With an empty one, it is a restore point
-   * @returns when the write of the entry has started, by `Clock.elapsed`
+   * Writes the packs, then the entry, and applies the entry to the catalog.
+   * @param problems if set, the entry contains the offsets of all open logs. If the list is empty, the entry is a restore point
+   * @returns the `Clock.elapsed` time at which the write of the entry started
    * @throws EntryConflictError, ObjectStoreError
    */
   async commit(context: EntryContext, problems?: readonly string[]): Promise<number> {
@@ -89,7 +89,7 @@ export class EntryWriter {
     const { timeMs, retentionMs } = head;
     const extents = [...this.#sharedExtents, ...(await this.packs.finish())];
     const isPoint = problems?.length === 0;
-    // A mark in the future would prevent further marks, and so the expiry of all later points.
+    // Cap the time of the mark. A mark in the future would prevent further marks, so later restore points would never expire.
     const markMs = Math.min(timeMs, retentionNowMs);
     const isMark = isPoint && markMs >= (catalog.marks.at(-1)?.timeMs ?? Number.NEGATIVE_INFINITY) + retentionMs / marksPerRetention;
     const entry: Entry = {

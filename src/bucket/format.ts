@@ -9,7 +9,7 @@ export type Items = DecodedOf<typeof bucketEntryItems>;
 export type Entry = EntryHead & Items;
 export type PointReference = EntryHead['latestPoint'];
 export type LogRange = Items['ranges'][number];
-/** One history of a partition. A truncation or a new upload after compaction closes it, and starts another one. */
+/** One history of a partition. A truncation, or a new upload after compaction, closes the log and starts a new log. */
 export type LogHeader = Items['logs'][number];
 /** Consecutive record batches of one log, stored as one block of a pack. */
 export type Extent = Items['extents'][number];

@@ -9,7 +9,7 @@ export interface BucketLimits {
   readonly packBytes: number;
   /** A long upload writes an entry after this many bytes, so that a failure does not repeat all of it. */
   readonly entryBytes: number;
-  /** A compacted log is uploaded again if the bucket has twice its size, and this much more. */
+  /** A compacted log is uploaded again if its copy in the bucket exceeds twice its size by this many bytes. */
   readonly compactionSlackBytes: number;
   readonly entriesPerCatalog: number;
   readonly mergeIntervalMs: number;

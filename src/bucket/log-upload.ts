@@ -17,7 +17,10 @@ export function lastEpochOf({ epochs }: LogHeader): number {
   return epochs.at(-1)?.epoch ?? -1;
 }
 
-/** After an unclean election, a partition can have other records up to the same offset. @param lastEpoch that of its last record, or -1 */
+/**
+ * Whether a partition has a different history than its log in the bucket. After an unclean election, it can have other records up to the
+ * same offset. @param lastEpoch the leader epoch of the partition's last record, or -1
+ */
 export function isOtherHistory(log: LogHeader, lastEpoch: number): boolean {
   return log.startOffset < log.endOffset && lastEpoch >= 0 && lastEpochOf(log) !== lastEpoch;
 }
@@ -28,13 +31,13 @@ export function uploadedRangeOf(log: LogHeader): UploadedRange {
   return { topicId, partition, endOffset, lastEpoch: lastEpochOf(log), stableOffset };
 }
 
-/** The log after records below an offset were deleted. Records that were deleted before their upload are skipped. */
+/** Returns the log without the records below an offset. Records that were deleted before their upload are skipped. */
 export function withStartOffset(log: LogHeader, startOffset: bigint): LogHeader {
   if (startOffset <= log.startOffset) return log;
   const epochs = new EpochCache(log.epochs);
   epochs.truncateFromStart(startOffset);
   if (startOffset <= log.endOffset) return { ...log, startOffset, epochs: [...epochs.entries] };
-  // The markers of open transactions may be among the skipped records.
+  // Forget the open transactions, because their markers may be among the skipped records.
   return { ...log, startOffset, endOffset: startOffset, epochs: [], openTransactions: [] };
 }
 
@@ -68,7 +71,7 @@ export function appendBatches(log: LogHeader, records: Buffer, endOffset?: bigin
   };
 }
 
-/** The offset from which a log differs from that of the leader, as for a follower (KIP-101). */
+/** The offset at which a log diverges from the leader's log, computed as a follower does (KIP-101). */
 export function divergenceOffset(log: LogHeader, leader: { readonly epoch: number; readonly endOffset: bigint }): bigint {
   const own = new EpochCache(log.epochs).endOffsetFor(leader.epoch, log.endOffset);
   return minOffset(own?.endOffset ?? log.endOffset, leader.endOffset);

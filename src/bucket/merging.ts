@@ -9,10 +9,10 @@ import type { Extent } from './format.ts';
 import type { BucketLimits } from './limits.ts';
 import { numberOf } from './names.ts';
 
-/** Consecutive extents of one log, which become one. */
+/** Consecutive extents of one log that are merged into one extent. */
 export type Run = readonly Extent[];
 
-/** Finds the runs to rewrite. Skips damaged packs, and those whose extents an unknown entry may have merged in another way. */
+/** Finds the runs to rewrite. Skips damaged packs, and packs whose extents an unreadable entry may have merged differently. */
 export function* planMerges(catalog: Catalog, limits: BucketLimits, damaged: ReadonlyMap<string, unknown>): Steps<Run[]> {
   const packs = yield* catalog.measurePacks();
   const { unknownSequence } = catalog;
@@ -23,7 +23,7 @@ export function* planMerges(catalog: Catalog, limits: BucketLimits, damaged: Rea
     const groups = groupExtents(log, limits, isMovable);
     for (const [index, group] of groups.entries()) {
       const next = groups[index + 1]?.[0];
-      // New extents of the same level can still join the last group, and a group before lower levels.
+      // A group can still get new extents of its level if it is the last group, or if lower levels follow it.
       const mayGrow = log.closedAt === 0 && (next === undefined || (next.level < group[0]!.level && next.bytes < limits.smallExtentBytes));
       if (group.length >= (mayGrow ? limits.mergedExtents : 2)) runs.push(group);
       else for (const extent of group) if (isSparse(extent) && isMovable(extent)) runs.push([extent]);
@@ -67,9 +67,13 @@ export function bytesOf(extents: readonly Extent[]): number {
   return extents.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
-/** Splits the extents of a log into groups that may be merged. Only extents of the same level are, so each record is copied a few times. */
+/**
+ * Splits the extents of a log into groups that may be merged. Only extents of the same level are merged, so each record is copied only a
+ * few times.
+ */
 function groupExtents(log: StoredLog, limits: BucketLimits, isMovable: (extent: Extent) => boolean): Extent[][] {
-  // Deleted records must not stay in the bucket because they share an extent with ever newer ones.
+  // Do not merge a live extent that has deleted records. They would stay in the bucket, because they would keep sharing an extent with
+  // newer records.
   const isMergeable = (extent: Extent) =>
     extent.bytes < limits.smallExtentBytes && isMovable(extent) && (extent.expiredAt > 0 || extent.baseOffset >= log.startOffset);
   const groups: Extent[][] = [];

@@ -1,4 +1,4 @@
-/** The metadata is one more log in the bucket. Each change appends a snapshot, and raises the start offset to it. */
+/** The metadata is stored as one more log in the bucket. Each change appends a snapshot, and raises the start offset to that snapshot. */
 import { encodeRecord, imageToRecords, type MetadataImage, metadataVersionOf } from '#metadata';
 import { batchesIn, buildRecordBatch } from '#protocol';
 import { decodeMetadataRecord, type MetadataRecord } from '#protocol/stored/metadata-record.ts';

@@ -1,4 +1,7 @@
-/** The names of the objects in a bucket; see docs/internals/bucket.md. Only the name of an announcement is used for different contents. */
+/**
+ * The names of the objects in a bucket; see docs/internals/bucket.md. A name is never reused for different content, except the name of an
+ * announcement.
+ */
 
 export const folders = { entries: 'entries/', catalogs: 'catalogs/', packs: 'packs/', leases: 'leases/', probes: 'probes/' } as const;
 
@@ -26,7 +29,10 @@ export function expiringName(folder: 'leases' | 'probes', expiresAtMs: number, u
   return `${folders[folder]}${Math.ceil(expiresAtMs)}-${unique.toString('hex')}`;
 }
 
-/** The name is fixed, so that an owner needs no listing. It has the id of the prefix, so that no other cluster takes it for its own. */
+/**
+ * The name is fixed, so that an owner needs no listing. It contains the prefix id, so that no other cluster thinks the announcement is
+ * meant for it.
+ */
 export function announcementName(prefixId: string): string {
   return `successors/of-${Buffer.from(prefixId).toString('hex')}`;
 }

@@ -26,7 +26,7 @@ export class OpenTransactions {
       return undefined;
     }
     this.#byProducer.delete(producerId);
-    // Compaction removes the record of a marker only after all records of its transaction.
+    // An empty marker counts as no abort, because compaction removes the record of a marker only after all records of its transaction.
     const [record] = batch.records();
     const isAbort = record !== undefined && readEndTransactionMarker(record)?.type === 'ABORT';
     return isAbort && open !== undefined ? { producerId, firstOffset: open.firstOffset, lastOffset: baseOffset } : undefined;

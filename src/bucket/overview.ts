@@ -25,7 +25,7 @@ export interface BackupOverview {
   readonly owner: { readonly clusterId: string; readonly writtenAtMs: number; readonly takeOver: string } | undefined;
   /** Size of all packs, entries and catalogs. */
   readonly storedBytes: number;
-  /** Why the newest entry is no restore point. */
+  /** Why the newest entry is not a restore point. */
   readonly problems: readonly string[];
   /** Describes missing packs, and damaged objects that the catalog needs. */
   readonly damage: readonly string[];
@@ -60,7 +60,7 @@ async function listObjects(bucket: Bucket, catalog: Catalog): Promise<{ storedBy
     }
   }
   if (unlisted.size === 0) return { storedBytes, missing: [] };
-  // A running cluster may have merged and deleted packs since the catalog was read.
+  // Reload the catalog, because a running cluster may have merged and deleted packs since it was read.
   const needed = await scheduler.run((await bucket.loadCatalog()).measurePacks());
   return { storedBytes, missing: [...unlisted.keys()].filter((name) => needed.has(name)) };
 }

@@ -42,7 +42,7 @@ export function leaseMsOf({ idleIntervalMs, isReleased }: Pick<EntryHead, 'idleI
   return isReleased ? 0 : leaseIntervals * idleIntervalMs;
 }
 
-/** The value of `bucket.take.over` that lets another cluster continue after this entry, and after no other one. */
+/** The value of `bucket.take.over` that lets another cluster continue after exactly this entry. */
 export function takeOverToken({ writer, sequence }: Pick<EntryHead, 'writer' | 'sequence'>): string {
   return `${writer.clusterId}:${sequence}`;
 }

@@ -35,7 +35,7 @@ export class PackWriter {
     const place = { object: pack.object, position: pack.bytes };
     const parts = seal.seal(records, place);
     const bytes = parts.reduce((sum, { length }) => sum + length, 0);
-    // A small part of a buffer would keep all of it in memory, such as a block of the tail cache.
+    // Copy a small slice, because it would keep its whole buffer in memory, such as a block of the tail cache.
     pack.parts.push(...(records.length < records.buffer.byteLength / 2 ? [Buffer.concat(parts)] : parts));
     pack.extents.push({ ...extent, ...place, bytes });
     pack.bytes += bytes;

@@ -83,7 +83,9 @@ test.each(damages)('litestream#224, #535, #805: the latest point does not need a
   expect(await backup.read()).toBe('abc');
 });
 
-test.each(damages)('a %s pack is named and never returned, the last good point is offered, and the uploader repairs it', async (how) => {
+test.each(
+  damages,
+)('a %s pack is reported and never returned, the last good point is offered, and the uploader repairs the pack', async (how) => {
   const backup = new TestBackup({ mergedExtents: 6, mergeIntervalMs: 1000, sweepIntervalMs: 1000 });
   await backup.write('abcd');
   const name = backup.damage(backup.list('packs')[2]!, how);
@@ -98,7 +100,7 @@ test.each(damages)('a %s pack is named and never returned, the last good point i
   expect(await backup.read()).toBe('abcdefghi');
 });
 
-test.each(damages)('a %s entry is named, the last good point is offered, and the next uploader repairs the backup', async (how) => {
+test.each(damages)('a %s entry is reported, the last good point is offered, and the next uploader repairs the backup', async (how) => {
   const backup = new TestBackup();
   await backup.write('abcd');
   const name = backup.damage(3, how);
@@ -158,7 +160,7 @@ test.each(damages)('the previous catalog replaces a %s one, and deletions contin
   expect(backup.uploader.status.damage).toEqual([]);
 });
 
-test('10 and 1,000 active partitions need the same PUT requests, and an idle cluster one per idle interval', async () => {
+test('10 and 1,000 active partitions need the same number of PUT requests, and an idle cluster one per idle interval', async () => {
   const countPuts = async (partitions: number) => {
     const backup = new TestBackup();
     backup.cluster.createTopic('wide', partitions);

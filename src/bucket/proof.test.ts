@@ -54,7 +54,7 @@ test.each([false, true])('no damaged upload stays in the backup (the store ignor
   expect([await backup.read(), (await backup.open()).catalog.damage]).toEqual(['abcdefghijklmnop', []]);
 });
 
-test('a full bucket loses the records of restore points that expire while nothing can be written', async () => {
+test('records of expired restore points are deleted from a full bucket, although nothing can be written', async () => {
   const backup = new TestBackup({ ...busy, retentionMs: 20_000, mergeIntervalMs: 600_000 });
   const hasSecret = () => backup.objects.values().some((bytes) => bytes.includes('secret'));
   await backup.write('a');
@@ -70,7 +70,7 @@ test('a full bucket loses the records of restore points that expire while nothin
   expect(hasSecret()).toBe(false);
 });
 
-test('a sweep deletes abandoned probes, but not that of a broker which is starting', async () => {
+test('a sweep deletes abandoned probes, but not the probe of a starting broker', async () => {
   const backup = new TestBackup(busy);
   const running = `probes/${Math.ceil(backup.nowMs) + 60_000}-ab`;
   for (const name of ['probes/1000-ab', 'probes/0123abcd', running]) backup.objects.set(name, Buffer.alloc(1));

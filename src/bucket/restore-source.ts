@@ -38,7 +38,7 @@ export interface RestoredPartition extends LogRange {
   readonly topicId: string;
   readonly topic: string;
   readonly partition: number;
-  /** About the number of bytes that {@link RestorePoint.read} returns. */
+  /** Approximate number of bytes that {@link RestorePoint.read} returns. */
   readonly bytes: number;
 }
 
@@ -51,7 +51,10 @@ export interface RestoredTransaction {
   readonly isCommitting: boolean;
 }
 
-/** A restore point needs records that are missing or damaged. {@link RestoreSource.findPointBefore} finds a point that does not. */
+/**
+ * A restore point needs records that are missing or damaged. {@link RestoreSource.findPointBefore} finds an earlier point that does not
+ * need them.
+ */
 export class DamagedPointError extends DamagedBackupError {
   readonly sequence: number;
   readonly logId: number;
@@ -222,7 +225,7 @@ export class RestorePoint {
   readonly clusterId: string;
   /** Why the point may be inconsistent. Empty unless {@link PointChoice.acceptsIncomplete} was set. */
   readonly problems: readonly string[];
-  /** Whether the cluster has stopped cleanly with this point, so that it has acknowledged no later record. */
+  /** Whether the cluster stopped cleanly at this point, and so acknowledged no later record. */
   readonly isFinal: boolean;
   /** Whether the clients of the cluster needed TLS, a login or ACLs. */
   readonly isSecure: boolean;

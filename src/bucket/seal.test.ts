@@ -13,12 +13,14 @@ const modes = [
   { mode: 'encrypted', key },
 ];
 
-test.each(modes)('a $mode block returns its content, and shows it only without a key', ({ key }) => {
+test.each(modes)('a $mode block returns its content, and contains it as plaintext only if there is no key', ({ key }) => {
   expect(sealOf(key).open(blockOf(key), place)).toEqual(content);
   expect(blockOf(key).includes(content)).toBe(key === undefined);
 });
 
-test.each(modes)('a $mode block is damaged after any changed byte or truncation, and in another place', ({ key }) => {
+test.each(modes)('a $mode block counts as damaged if any byte changes, if it is truncated, or if it is read from another place', ({
+  key,
+}) => {
   const [seal, block] = [sealOf(key), blockOf(key)];
 
   for (let at = 0; at < block.length; at++) {

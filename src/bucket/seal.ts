@@ -27,7 +27,7 @@ export class Seal {
   readonly #random: Random;
   readonly #header = Buffer.from([...Buffer.from('KLB'), formatVersion, 0, 0, 0, 0]);
 
-  /** A pack can have thousands of blocks. */
+  /** Caches the key of the last object, because a pack can have thousands of blocks. */
   #lastObjectKey: { readonly object: string; readonly key: KeyObject } | undefined;
 
   /** @param key at least 32 random bytes */

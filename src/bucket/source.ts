@@ -20,7 +20,7 @@ export interface Ownership {
   readonly restoredPoint?: number | undefined;
 }
 
-/** Tells an entry from those with the same number in other buckets, and in copies of this one. */
+/** Distinguishes an entry from entries with the same number in other buckets, including copies of this bucket. */
 export type EntryIdentity = Pick<EntryHead, 'sequence' | 'writtenAtMs' | 'writerToken'>;
 
 export interface PartitionId {
@@ -100,11 +100,16 @@ export interface BackupSource {
   readonly controllerEpoch: number;
   /** The committed metadata. */
   image(): MetadataImage;
-  /** The committed batch of the metadata log with this offset, or the first one if a snapshot has replaced that batch. */
+  /**
+   * The committed batch of the metadata log that contains this offset. If a snapshot has replaced that batch, the first batch of the log.
+   */
   findMetadataBatch(offset: bigint): Promise<MetadataBatch | undefined>;
   /** What this cluster has stored about its prefix; undefined if it has never owned one. */
   ownership(): Ownership | undefined;
-  /** Resolves when the metadata log has committed it. Undefined in a broker that uploads without a controller. @throws KafkaError */
+  /**
+   * Resolves when the ownership is committed in the metadata log. Undefined in a broker that uploads without a controller. @throws
+   * KafkaError
+   */
   readonly saveOwnership: ((ownership: Ownership) => Promise<void>) | undefined;
   /** Tells all brokers what is uploaded as of an entry. Partitions that are not in the list have nothing uploaded. */
   announce(uploaded: readonly UploadedRange[], entry?: EntryIdentity): Promise<void>;

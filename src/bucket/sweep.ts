@@ -8,15 +8,16 @@ const parallelDeletions = 8;
 export interface Needed {
   readonly sequence: number;
   readonly oldestSequence: number;
-  /** The stored catalog from which readers rebuild this one. */
+  /** Sequence number of the stored catalog from which readers rebuild the current catalog. */
   readonly savedSequence: number;
   readonly packs: ReadonlySet<string>;
 }
 
 /**
- * Deletes the objects that nothing needs. This is the only code that deletes a part of a backup. It can run beside later uploads: a later
+ * Deletes unneeded objects. This is the only code that deletes a part of a backup. It can run concurrently with later uploads: a later
  * entry can only add packs with its own sequence number, and never brings back a pack that the catalog has dropped.
- * @param options.mayDelete true only if all entries are known. A pack that `needed` lacks is then retired, or its entry has never added it
+ * @param options.mayDelete true only if all entries are known. A pack that is not in `needed` is then either retired or was never added by
+ * its entry
  * @param options.nowMs wall-clock time, for the expiry of leases
  * @returns the missing objects that the latest restore point needs, and all other missing packs
  */
@@ -44,9 +45,9 @@ export async function sweep(
     if (expiresAtMs !== undefined) unneeded.push(name);
   }
   if (!mayDelete) return [...missing];
-  // The second newest catalog and the entries after it replace the newest one if it is damaged.
+  // Keep the second newest catalog and the entries after it, as a fallback if the newest catalog is damaged.
   const [, spare, ...older] = catalogs;
-  // Catalogs after the saved one can lack an entry that is back.
+  // Delete only catalogs older than the saved catalog, because later catalogs may lack an entry that is readable again.
   unneeded.push(...older.filter((sequence) => sequence < needed.savedSequence).map((sequence) => numberedName('catalogs', sequence)));
   if (spare !== undefined)
     for await (const sequence of bucket.listSequences('entries', { below: Math.min(spare, needed.savedSequence, needed.oldestSequence) }))

@@ -121,7 +121,7 @@ test('a consumer that has stopped fetching does not download all that it has ask
   expect(downloads.count).toBeLessThanOrEqual(6);
 });
 
-test('records of another history than the local log are not served', async () => {
+test('tiered records are not served if their history differs from the local log', async () => {
   const { world, consume, range } = await setUp([{ offsets: [0, 1] }]);
 
   await expect(world.finish(consume(0, 2, { ...range, lastEpoch: 2 }))).rejects.toMatchObject({

@@ -11,7 +11,7 @@ import { bytesOf } from './merging.ts';
 import type { PartitionId, RemoteEnd } from './source.ts';
 import { reachesLocalLog } from './tiering.ts';
 
-/** Small extents need a request each, so a chunk has only this many. */
+/** Maximum number of extents in a chunk, because small extents need one request each. */
 const maxExtentsPerChunk = 16;
 const maxRememberedFailures = 1000;
 
@@ -44,8 +44,8 @@ export interface TieredReaderOptions {
 }
 
 /**
- * Reads the records of tiered partitions that are no longer on the disk. It loads the catalog for the first such read, and refreshes it when
- * it does not reach a local log, or names a pack that is gone. All methods throw {@link TieredReadError}.
+ * Reads the records of tiered partitions that are no longer on the disk. The first such read loads the catalog. The reader refreshes a
+ * catalog that does not reach the local log, or that refers to a deleted pack. All methods throw {@link TieredReadError}.
  */
 export class TieredReader {
   readonly #options: TieredReaderOptions;
@@ -213,7 +213,7 @@ export class TieredReader {
   #readAhead(log: StoredLog, range: Range, offset: bigint): void {
     if (offset >= range.endOffset || this.#cache.get(log.id, offset) !== undefined) return;
     const extents = this.#nextExtents(log, range, offset);
-    // The read that needs these records reports the error.
+    // Ignore a failed prefetch. The read that needs these records reports the error.
     if (extents.length > 0 && this.#cache.hasRoomFor(bytesOf(extents))) this.#download(log, extents, true).catch(ignoreError);
   }
 }

@@ -109,7 +109,7 @@ function findRetainedStart(log: StoredLog, config: ReturnType<TieringRules['conf
     const hasTimestamp = maxTimestamp >= 0n;
     const isTooOld = retentionMs >= 0 && hasTimestamp && nowMs - Number(maxTimestamp) > retentionMs;
     if (isTooOld || excessBytes >= bytes) start = { offset, reason: isTooOld ? 'retention.ms' : 'retention.bytes' };
-    // Records without a timestamp expire with the next ones.
+    // Records without a timestamp expire together with the records after them.
     else if (hasTimestamp) break;
     excessBytes -= bytes;
   }

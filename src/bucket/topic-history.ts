@@ -7,7 +7,7 @@ export interface TopicIncarnation {
   /** The latest cut that has this topic. It can be incomplete. */
   readonly point: RestorePoint;
   readonly isDeleted: boolean;
-  /** About the size of its records in that point. */
+  /** Approximate size of the topic's records in that point. */
   readonly bytes: number;
 }
 
@@ -17,7 +17,7 @@ export async function findIncarnations(source: RestoreSource, name: string): Pro
   const latest = await source.findPoint({ acceptsIncomplete: true });
   const incarnations: TopicIncarnation[] = [];
   for (const [topicId, own] of Map.groupBy(logs, ({ topicId }) => topicId)) {
-    // Truncation and compaction also close logs, so only the last one tells when the topic was deleted.
+    // Only the last closed log shows when the topic was deleted, because truncation and compaction also close logs.
     const closedAt = own.reduce((last, log) => Math.max(last, log.closedAt || Number.POSITIVE_INFINITY), 0);
     const point =
       closedAt > latest.sequence

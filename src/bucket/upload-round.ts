@@ -17,7 +17,7 @@ export interface UploadRoundOptions {
   readonly source: BackupSource;
   readonly catalog: Catalog;
   readonly limits: BucketLimits;
-  /** The leader epoch in which each log with purged tombstones has got its first records, by log id. The round adds new logs. */
+  /** For each log with purged tombstones, the leader epoch in which its first records were uploaded, by log id. The round adds new logs. */
   readonly copiedInEpoch: Map<number, number>;
   /** Whether the metadata in the bucket differs from that of the cut. */
   readonly hasNewMetadata: boolean;
@@ -25,7 +25,10 @@ export interface UploadRoundOptions {
   readonly restoredRanges: readonly LogRange[];
   /** Whether the bucket has the only copy of some records of a log. */
   isTiered(log: StoredLog): boolean;
-  /** Whether a new log can take over the extents below an offset. An unknown entry may have other ones, which the new log would never get. */
+  /**
+   * Whether a new log can share the extents of this log below an offset. An unreadable entry may have further extents, which the new log
+   * would never get.
+   */
   mayShare(log: StoredLog, endOffset: bigint): boolean;
   /** The entry that collects the changes. */
   entry(): EntryWriter;
@@ -36,7 +39,9 @@ export interface UploadRoundOptions {
   pause(): Promise<void> | undefined;
 }
 
-/** Brings the logs in the bucket to the offsets of one cut. It reads the partitions like a consumer, from their leaders. */
+/**
+ * Uploads records until the logs in the bucket reach the offsets of one cut. It reads the partitions from their leaders, like a consumer.
+ */
 export class UploadRound {
   readonly #cut: Cut;
   readonly #options: UploadRoundOptions;
@@ -54,7 +59,7 @@ export class UploadRound {
     return this.#isComplete;
   }
 
-  /** @returns why the last entry is no restore point; empty if it is one */
+  /** @returns why the last entry is not a restore point; empty if it is */
   async run(): Promise<string[]> {
     const { catalog, source, entry, pause } = this.#options;
     const { image, partitions } = this.#cut;
@@ -96,7 +101,7 @@ export class UploadRound {
       return !this.#fail(partition, `has tiered records before offset ${remote.endOffset} that this bucket lacks. ${advice}`);
     }
     const log = withStartOffset(known ?? this.#newLog(partition, partition.startOffset), partition.startOffset);
-    // The log stays as it is, so that the entry with these records fits when it is back.
+    // Do not change the log, so that the missing entry with these records still fits if it becomes readable again.
     const stored = this.#options.catalog.log(log.id);
     const hole = stored !== undefined && this.#options.isTiered(stored) ? findHole(stored, log) : undefined;
     if (hole !== undefined) {
@@ -110,8 +115,8 @@ export class UploadRound {
   }
 
   /**
-   * After a take-over or an unclean election, only a closed log may have the records that the leader has deleted from its disk. A new log
-   * then shares them.
+   * Starts a new log that shares the records of a closed log. After a take-over or an unclean election, a closed log may be the only place
+   * with the records that the leader has deleted from its disk.
    */
   async #reopenTieredLog(partition: CutPartition): Promise<void> {
     const { bucket, catalog, source, entry, mayShare } = this.#options;
@@ -132,8 +137,8 @@ export class UploadRound {
   }
 
   /**
-   * A log cannot continue if the leader has removed tombstones above its end, because it may have the deleted values. That happens if a new
-   * upload is interrupted by an election, or if the cluster has run without the bucket.
+   * Closes a log if the leader has removed tombstones above its end, because the log may still have the deleted values. That happens if an
+   * election interrupts a new upload, or if the cluster has run without the bucket.
    */
   #closeIfTombstonesAreMissing({ purge, ...partition }: CutPartition): void {
     const { entry, copiedInEpoch } = this.#options;
@@ -150,7 +155,8 @@ export class UploadRound {
   async #copyFrom(leaderId: number, partitions: readonly CutPartition[]): Promise<void> {
     const { source, limits, entry, commit } = this.#options;
     const pending = new Map(partitions.map((partition) => [partitionKey(partition), partition]));
-    // A partition that needs several responses gets them alone. Otherwise, the leader would read each other one for the last few bytes.
+    // A partition that needs several responses is fetched alone. Otherwise, the leader would read every other partition just to fill the
+    // last few bytes.
     let unfinished: CutPartition | undefined;
     while (pending.size > 0) {
       const requested = unfinished === undefined ? pending.values().take(maxFetchedPartitions) : [unfinished];
@@ -187,7 +193,7 @@ export class UploadRound {
   }
 
   /**
-   * @param isFirst whether the size limit of the response cannot have cut off the first batch
+   * @param isFirst whether this partition is first in the response, so that the size limit cannot have cut off its first batch
    * @returns true if the round is done with this partition
    */
   async #apply(partition: CutPartition, fetched: FetchedRecords, isFirst: boolean): Promise<boolean> {
@@ -198,7 +204,7 @@ export class UploadRound {
     // A leader without any record of the last epoch has lost its log.
     if (errorCode === 'OFFSET_OUT_OF_RANGE' && highWatermark >= 0n && logStartOffset <= log.endOffset)
       return this.#fork(partition, minOffset(highWatermark, log.endOffset - 1n));
-    // This includes records that were deleted since the cut. A committed offset of the cut may still point to them.
+    // Also fail if records were deleted since the cut, because a committed offset in the cut may still point to them.
     if (errorCode !== 'NONE') return this.#fail(partition, `could not be read: ${errorCode}`);
     if (log.endOffset > partition.endOffset) return this.#fail(partition, 'has a leader that has not caught up yet');
     if (log.endOffset === partition.endOffset) return true;
@@ -206,7 +212,7 @@ export class UploadRound {
     const records = batchesBelow(fetched.records, partition.endOffset);
     const appended = appendBatches(log, records, records.length === 0 ? partition.endOffset : undefined);
     const isDone = appended.log.endOffset === partition.endOffset;
-    // This partition has got only the rest of the response. The next fetch gives it a whole extent.
+    // This partition got only the remaining space of the response. The next fetch gives it a whole extent.
     if (!isDone && !isFirst) return false;
     if (isDone && records.length > 0 && partition.lastEpoch >= 0 && lastEpochOf(appended.log) > partition.lastEpoch)
       this.#fail(partition, 'was truncated during the upload');
@@ -218,7 +224,7 @@ export class UploadRound {
   async #fork(partition: CutPartition, offset: bigint): Promise<boolean> {
     const { bucket, catalog, entry, commit, mayShare } = this.#options;
     if (offset >= entry().openLog(partition)!.endOffset) return this.#fail(partition, 'has a leader that has not caught up yet');
-    // The new log shares extents of the old one, which must be in the catalog.
+    // Commit first, because the new log shares extents of the old log, and these must be in the catalog.
     if (entry().openLog(partition) !== catalog.openLog(partition)) await commit();
     const old = catalog.openLog(partition)!;
     if (!mayShare(old, offset)) return this.#fail(partition, `was truncated, and waits for a missing object: ${catalog.damage[0]}`);

@@ -21,7 +21,7 @@ describe('restore points', () => {
     await expect(backup.findPoint({ atMs: points[0]!.timeMs - 1 })).rejects.toThrow('has no such restore point. Its points are from 2026-');
   });
 
-  test('a partition that needs several responses gets them alone', async () => {
+  test('a partition that needs several fetch responses is fetched alone', async () => {
     const backup = new TestBackup({ extentBytes: 1 });
     const { cluster } = backup;
     cluster.createTopic('bills');
@@ -47,7 +47,7 @@ describe('restore points', () => {
     expect(backup.uploader.status.problem).toBe('other-0 has no leader');
   });
 
-  test('a cut whose records are deleted before their upload is no restore point', async () => {
+  test('a cut whose records are deleted before their upload is not a restore point', async () => {
     const backup = new TestBackup();
     await backup.write('a');
     backup.cluster.onFetch = () => Object.assign(backup.cluster.partition(), { startOffset: 2n });
@@ -60,7 +60,7 @@ describe('restore points', () => {
     expect((await backup.findPoint({ sequence: sequence - 1 })).sequence).toBe(1);
   });
 
-  test('an open transaction delays no point but compaction, and a restore aborts it with a higher epoch', async () => {
+  test('an open transaction delays compaction but not restore points, and a restore aborts it with a higher epoch', async () => {
     const backup = new TestBackup();
     backup.cluster.append('a');
     backup.cluster.append({ records: [{ value: 'b' }], producerId: 7n, producerEpoch: 3, baseSequence: 0, isTransactional: true });
@@ -300,7 +300,7 @@ describe('ownership', () => {
     expect(await backup.read()).toBe('ab');
   });
 
-  test('another cluster is refused, and learns how to restore or take over', async () => {
+  test('another cluster is refused, and the error explains how to restore or take over', async () => {
     const backup = new TestBackup();
     await backup.write('a');
 
@@ -312,7 +312,7 @@ describe('ownership', () => {
     );
   });
 
-  test('litestream#781: a restored cluster continues the numbers of the bucket after the original has fallen silent', async () => {
+  test("litestream#781: a restored cluster continues the bucket's sequence numbers after the original has gone silent", async () => {
     const backup = new TestBackup();
     await backup.write('abc');
     backup.uploader.close();
@@ -401,7 +401,10 @@ describe('ownership', () => {
     { log: 'the same epochs and offsets', hasSnapshot: false },
     { log: 'a snapshot in place of those offsets', hasSnapshot: true, ageMs: 3_600_000 },
     { log: 'a new snapshot in place of those offsets', hasSnapshot: true },
-  ])('a copied data directory never writes beside its original, although its metadata log has $log', async ({ hasSnapshot, ageMs = 0 }) => {
+  ])('a copied data directory never writes while its original does, although its metadata log has $log', async ({
+    hasSnapshot,
+    ageMs = 0,
+  }) => {
     const backup = new TestBackup();
     await backup.write('a');
     const copy = backup.cluster.copy();

@@ -19,7 +19,7 @@ import { reachesLocalLog, type TieringRound } from './tiering.ts';
 import { UploadRound } from './upload-round.ts';
 
 const maxListedProblems = 5;
-/** An election or a new topic spoils a cut for a moment. This many attempts follow without a full interval. */
+/** Number of retries that do not wait for a full interval. An election or a new topic makes a cut incomplete only for a moment. */
 const quickAttempts = 4;
 
 /** The `bucket.*` configs, and those that a restore point stores. They can change at any time. */
@@ -47,7 +47,7 @@ export interface UploaderOptions {
 }
 
 export interface UploaderStatus {
-  /** Why the last attempt has not created a restore point; undefined if it has, or if it has found nothing new. */
+  /** Why the last attempt did not create a restore point; undefined if it did, or if it found nothing new. */
   readonly problem: string | undefined;
   /** Whether another attempt would fail too, until an operator acts. */
   readonly needsOperator: boolean;
@@ -85,7 +85,7 @@ export class Uploader {
   /** Undefined until the first write after the catalog was read. */
   #signature: Pick<EntryHead, 'prefixId' | 'writerToken'> | undefined;
   #cut: Cut | undefined;
-  /** The offset of the metadata that this uploader has written last. */
+  /** The metadata offset that this uploader last wrote. */
   #metadataOffset: bigint | undefined;
   /** Ids of the open logs to upload again. */
   readonly #outdatedLogs = new Set<number>();
@@ -198,7 +198,7 @@ export class Uploader {
     return head?.isReleased === true && head.writer.clusterId === this.#options.source.clusterId && !this.#hasServed;
   }
 
-  /** Uploads all records up to a new cut. @returns why that is no restore point */
+  /** Uploads all records up to a new cut. @returns why the cut is not a restore point */
   async #upload(): Promise<string[]> {
     const { bucket, source, limits, settings, isTiered } = this.#options;
     const catalog = await this.#open();
@@ -283,16 +283,17 @@ export class Uploader {
       if (error instanceof BucketError) await source.announce([]);
       throw error;
     });
-    // An unknown entry keeps its sequence number.
+    // Do not reuse the sequence number of an unreadable entry.
     this.#entry = new EntryWriter(bucket, catalog, Math.max(catalog.sequence, catalog.unknownSequence) + 1, limits.packBytes);
-    // A copy of the data directories has the same cluster id, and can have other records with the same offsets and leader epochs.
+    // Upload all logs again after a forced take-over. A copy of the data directories has the same cluster id, and can have other records
+    // with the same offsets and leader epochs.
     if (catalog.head !== undefined && settings().takeOver === takeOverToken(catalog.head))
       for (const { id } of catalog.openLogs()) this.#outdatedLogs.add(id);
     this.#findDamagedLogs(catalog);
     return catalog;
   }
 
-  /** Leaves out the logs with a hole, so that their replicas keep all records. */
+  /** Tells the brokers what is uploaded. Omits logs with a hole, so that their replicas keep all records. */
   #announce(): Promise<void> {
     const { source } = this.#options;
     const catalog = this.#catalog!;
@@ -336,7 +337,7 @@ export class Uploader {
     this.#storedBytes += entry.packs.bytes;
     if (isReleased) this.#hasServed = false;
     else await this.#tenure.confirm(catalog.head!);
-    // The first catalog is a second copy of the first entry, without which no restore point is complete.
+    // Save the first catalog at once. It is a second copy of the first entry, which every restore point needs.
     const isDue = catalog.savedSequence === 0 || catalog.sequence >= catalog.savedSequence + limits.entriesPerCatalog;
     if (!isDue && !this.#needsCatalog) return;
     await bucket.writeEntry(catalog.toEntry(), 'catalogs');
@@ -367,8 +368,8 @@ export class Uploader {
   }
 
   /**
-   * No restore point needs unreadable objects once all points up to them have expired, and a later one is complete. An unknown entry may
-   * have merged packs that are gone since, so only a sweep can show that a point is complete.
+   * Forgets unreadable objects once all restore points up to them have expired and a later point is complete. Only a sweep can show that a
+   * point is complete, because an unreadable entry may have merged packs that were deleted since.
    */
   #forgetExpiredDamage(catalog: Catalog): void {
     const end = Math.min(catalog.head!.oldestSequence, catalog.savedSequence);
@@ -383,7 +384,7 @@ export class Uploader {
     const { bucket } = this.#options;
     const { sequence, savedSequence } = catalog;
     const packs = new Set((await bucket.clock.scheduler.run(catalog.measurePacks(oldestSequence))).keys());
-    // A broker that was paused for days may have written an entry whose original has expired.
+    // Check that this entry is the newest. A broker that was paused for days may have reused the number of an entry that has expired.
     if ((await bucket.findHead()) !== sequence) throw new EntryConflictError(`entry ${sequence} is not the newest`);
     return { sequence, oldestSequence, savedSequence, packs };
   }
@@ -392,7 +393,8 @@ export class Uploader {
     const { bucket, limits, log, retentionNow } = this.#options;
     this.#sweepAt = Number.POSITIVE_INFINITY;
     this.#damage.holes = this.#describeTieredHoles(catalog);
-    // The store may have lost the newest entries, whose numbers were then used again. Their packs only seem to be orphans.
+    // The store may have lost the newest entries, and their numbers may have been reused. Their packs then look like orphans, but are still
+    // needed.
     const lacksRecords = this.#cut!.partitions.some(
       (each) => each.tiering?.remote && !reachesLocalLog(catalog.openLog(each), each.tiering.remote),
     );
@@ -410,7 +412,7 @@ export class Uploader {
     background(swept, log, 'delete expired objects of the backup');
   }
 
-  /** Frees room while writes fail. In a full bucket, restore points expire although no entry can say so. */
+  /** Frees space while writes fail. In a full bucket, restore points expire although no entry can record that. */
   async #sweepWithoutUpload({ failure }: ObjectStoreError): Promise<void> {
     const { bucket, settings, retentionNow } = this.#options;
     const catalog = this.#catalog!;
@@ -422,7 +424,7 @@ export class Uploader {
     this.#startSweep(catalog, await this.#findNeeded(catalog, catalog.findOldestSequence(expiredUpToMs)));
   }
 
-  /** Notices within an idle interval that somebody has emptied the bucket. Writes would still succeed. */
+  /** Detects within an idle interval that somebody has emptied the bucket. Writes would not show that, because they still succeed. */
   async #hasLostCatalog({ savedSequence }: Catalog): Promise<boolean> {
     const { bucket, settings } = this.#options;
     const now = bucket.clock.monotonic();
@@ -431,7 +433,7 @@ export class Uploader {
     return !(await bucket.has(numberedName('catalogs', savedSequence)));
   }
 
-  /** Removes the runs that it has merged. */
+  /** Merges runs, and removes the merged ones from `runs`. */
   async #merge(runs: Run[], deadline: number): Promise<void> {
     const { bucket, limits } = this.#options;
     while (runs.length > 0) {
@@ -445,7 +447,9 @@ export class Uploader {
     if (this.#entry!.hasChanges) await this.#commit('merging');
   }
 
-  /** The bucket keeps every value of a compacted log. A new upload lets the old values expire. */
+  /**
+   * Finds the compacted logs to upload again. The bucket keeps every value of a compacted log, and a new upload lets the old values expire.
+   */
   #findCompactedLogs(catalog: Catalog): void {
     for (const partition of this.#cut!.partitions) {
       const log = partition.compactedBytes === undefined ? undefined : catalog.openLog(partition);
@@ -455,7 +459,10 @@ export class Uploader {
     }
   }
 
-  /** A new upload makes the next restore point complete again. For a tiered log with a hole, the leader must still have those records. */
+  /**
+   * Finds the damaged logs to upload again, which makes the next restore point complete. A tiered log with a hole qualifies only if the
+   * leader still has those records.
+   */
   #findDamagedLogs(catalog: Catalog): void {
     const { isTiered } = this.#options;
     const damage = this.#damage;

@@ -121,7 +121,7 @@ test('a change of any object is found, and the object is named', async () => {
   }
 });
 
-test('a missing pack loses the points that need it, until its log is uploaded again', async () => {
+test('the restore points that need a missing pack are lost, until its log is uploaded again', async () => {
   const backup = await TestBackup.create(5);
   const object = backup.packOf(4);
   backup.store.objects.delete(object);
@@ -197,7 +197,7 @@ test('only the last committed offset of a group is compared with the end of its 
   expect(offsetsBeyondEnd).toMatchObject([{ group: 'beyond', offset: 3n, endOffset: 2n }, { group: 'committed' }]);
 });
 
-test('packs that are merged and deleted during a verification are no damage, and their replacement is read', async () => {
+test('packs that are merged and deleted during a verification do not count as damage, and their replacement is read', async () => {
   const backup = await TestBackup.create(4);
   const [source, second] = [await backup.open(), await backup.open()];
   await mergeRuns([[...backup.catalog.openLog(orders)!.extents]], backup.bucket, backup.entry, () => expect.unreachable());

@@ -47,7 +47,10 @@ export interface VerifyReport {
    * for tiered topics, whose only copy may be in the pack.
    */
   readonly neededPacks: readonly { readonly object: string; readonly mayBeTiered: boolean }[];
-  /** In the last good point. These are no damage, because clients may commit any offset. */
+  /**
+   * The committed offsets beyond the end of their partition in the last good point. They do not count as damage, because clients may commit
+   * any offset.
+   */
   readonly offsetsBeyondEnd: readonly OffsetBeyondEnd[];
 }
 
@@ -75,7 +78,7 @@ export class Verification {
     this.#nextEntry = this.#from.entry;
   }
 
-  /** Where another verification can continue after {@link run} has failed. It never passes damage, so no finding is forgotten. */
+  /** Where another verification can continue after {@link run} has failed. The position never moves past damage, so no finding is lost. */
   get position(): VerifyPosition {
     const { catalog } = this.#source;
     const pack = this.#listUncheckedPacks()[0]?.[0];
@@ -97,7 +100,7 @@ export class Verification {
     this.#signal = signal;
     await this.#checkAllPacks();
     const firstNeeded = await this.#checkCatalogs();
-    // The skipped points may need the damaged packs.
+    // Check all entries again, because the skipped restore points may need the damaged packs.
     if (this.#damagedPacks.size > 0) this.#nextEntry = 0;
     await this.#checkEntries(firstNeeded);
     const named = new Set(this.damage.map(({ message }) => message));
@@ -179,7 +182,7 @@ export class Verification {
   async #checkEntries(firstNeeded: number): Promise<void> {
     const { bucket, catalog } = this.#source;
     const first = Math.max(firstNeeded, Math.min(this.#nextEntry, catalog.head?.latestPoint.sequence ?? 0));
-    // The catalog ends before damaged entries at the end.
+    // Ask the bucket for the newest entry if there is damage, because the catalog does not include damaged entries at the end.
     const last = catalog.damage.length === 0 ? catalog.sequence : await bucket.findHead();
     const count = Math.max(0, last - first + 1);
     const intactLogs = new Map([...catalog.logs()].map((log) => [log.id, this.#keepIntactRanges(log)]));
@@ -214,7 +217,9 @@ export class Verification {
     }
   }
 
-  /** The log with one extent for each range of intact records. {@link findHole} then takes a few steps for any restore point. */
+  /**
+   * Returns the log with one extent for each range of intact records. {@link findHole} then needs only a few steps for any restore point.
+   */
   #keepIntactRanges(log: StoredLog): StoredLog {
     const extents: Extent[] = [];
     for (const extent of log.extents) {
@@ -285,7 +290,7 @@ export class Verification {
   }
 }
 
-/** The seal proves that an extent is as it was uploaded. This finds batches that were wrong before. */
+/** Finds batches that were already invalid before their upload. The seal proves only that an extent has not changed since. */
 function findBadBatch(records: Buffer, extent: Extent, location: string): string | undefined {
   const describe = (problem: string) => `${location} is damaged at byte ${extent.position}: ${problem}`;
   let endOffset: bigint | undefined;

@@ -71,7 +71,7 @@ export class BrokerCertificateFiles {
     return this.#files.find('newAdmin') !== undefined;
   }
 
-  /** Call this when the broker has opened its port. Resolves when the admin can log in, with the admin if this call has created it. */
+  /** Call this when the broker has opened its port. Resolves when the admin can log in. Returns the admin if this call has created it. */
   async handleStart(broker: Broker, platform: Platform): Promise<FirstAdmin | undefined> {
     void this.#keepRenewed(broker, platform);
     void this.#reportReplacedAuthority(broker, platform);

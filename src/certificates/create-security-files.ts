@@ -5,7 +5,7 @@ import { credentialsIn } from './client-settings.ts';
 
 const passwordBytes = 18;
 
-/** The first user of a cluster, until it exists. */
+/** The first user of a cluster, before it is created. */
 export interface NewAdmin extends Credentials {
   /** Whether the broker may be an addition to an older cluster. It must not give that cluster another admin. */
   readonly onlyIfNoUsers?: boolean;
@@ -24,7 +24,8 @@ export async function createSecurityFiles(
 ): Promise<SecurityFiles> {
   const shared = openSharedFiles(platform, environment);
   const isNewPeer = hasPeers && platform.disk.stat(`${directory}/meta.properties`) === undefined;
-  // Each broker would create its own CA, and the brokers could not connect to each other. A broker with data is already in a cluster.
+  // Reject this, because each broker would create its own CA, and the brokers could not connect to each other. A broker with data is
+  // exempt, because it is already in a cluster.
   if (shared === undefined && isNewPeer)
     throw new InvalidInputError(
       '--secure creates a new cluster, so it cannot be combined with --peers. Start the first broker without --peers, and the others with --join instead of --secure. To start all at the same time, set KAFKA_LITE_CA to the output of `kafka-lite-cluster cluster certificates`.',
@@ -36,7 +37,7 @@ export async function createSecurityFiles(
     onlyOnFirstVoter: shared !== undefined && given === undefined,
   };
   const files = new SecurityFiles({ ...platform, dataDirectory: directory });
-  // The directory of a further broker names the admin, but has no password. The first broker creates the user.
+  // Only the first broker creates the admin. The directories of the other brokers name the admin, but have no password.
   const superUsers = given === undefined ? parseProperties(shared?.find('settings') ?? '').get('super.users') : undefined;
   if (superUsers === undefined) await files.write('newAdmin', JSON.stringify(admin));
   await files.write('settings', `super.users=${superUsers ?? `User:${admin.user}`}\n`);
@@ -45,7 +46,8 @@ export async function createSecurityFiles(
 }
 
 /**
- * Opens the files in a data directory. Without `ca.pem`, a secure broker would otherwise start without logins, or replace the key of its CA.
+ * Opens the security files in a data directory, and checks them. Without the check, a secure broker that lacks `ca.pem` would start without
+ * logins, or replace the key of its CA.
  * @throws UserError if a file is missing or not valid
  */
 export function openSecurityFiles(dataDirectory: string, platform: Pick<Platform, 'disk' | 'clock'>): SecurityFiles {

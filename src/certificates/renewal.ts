@@ -4,8 +4,8 @@ import { openSharedFiles } from './create-security-files.ts';
 import type { Invitation } from './join-cluster.ts';
 
 /**
- * Whether a broker that has joined before must use a token: its certificate is not valid at this time, or the token names a newer CA. It
- * ignores other tokens, so that the same command starts it again.
+ * Whether a broker that has joined before must use its token: its certificate is not currently valid, or the token names a newer CA. Other
+ * tokens are ignored, so that the same command can restart the broker.
  */
 export function needsToken(files: SecurityFiles, { authorityId }: Invitation, { clock }: Platform): boolean {
   return files.isBehind(authorityId) || (isOutsideValidity(files, clock) && files.tokenIssuer() === undefined);
@@ -50,7 +50,7 @@ async function catchUpWithSharedFiles(files: SecurityFiles, platform: Platform, 
     const shared = openSharedFiles(platform, environment);
     if (shared !== undefined) await files.catchUpWith(shared);
   } catch (error) {
-    // A broker with a valid certificate does not need the directory.
+    // Ignore the error, because a broker with a valid certificate does not need the directory.
     if (!(error instanceof UserError)) throw error;
   }
 }

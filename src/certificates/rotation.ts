@@ -26,8 +26,8 @@ export interface RotationOptions {
 }
 
 /**
- * The rotation of a CA. Its only state is the certificates of the brokers, so it can stop at any point and continue in another process.
- * Each step starts only when all brokers have completed the one before: trust the new CA, use it, stop trusting the old one.
+ * The rotation of a CA. Its only state is the certificates of the brokers, so it can stop at any point and continue in another process. The
+ * steps are: trust the new CA, use it, stop trusting the old CA. Each step starts only when all brokers have completed the previous step.
  */
 export class Rotation {
   readonly #options: RotationOptions;
@@ -56,7 +56,7 @@ export class Rotation {
     return this.#target !== undefined;
   }
 
-  /** Whether a broker still sends the certificate with which the old CA vouches for the new one. */
+  /** Whether a broker still sends the cross-signed certificate, in which the old CA signs the new CA. */
   get isCrossSigned(): boolean {
     return this.#states.some(({ isCrossSigned }) => isCrossSigned);
   }
@@ -86,8 +86,8 @@ export class Rotation {
   }
 
   /**
-   * Creates the new CA unless an earlier run has, and makes all brokers trust it. The brokers that have an older key get the new key. If
-   * none has, and no directory keeps it, the broker with the lowest id gets it.
+   * Creates the new CA, unless an earlier run did, and makes all brokers trust it. The brokers that have an older CA key get the new key.
+   * If no broker and no directory has a key, the broker with the lowest id gets it.
    */
   async trustNewAuthority(): Promise<void> {
     const { brokerIds, directory, report } = this.#options;

@@ -73,7 +73,7 @@ export function readClientSettings(
   return { settings, source: 'KAFKA_* variables' };
 }
 
-/** A command that connects twice asks only once. */
+/** Caches typed passwords, so that a command that connects twice prompts only once. */
 const typedPasswords = new Map<string, string>();
 
 /** Reads how a command connects to the cluster and logs in. Prompts for the password if there is a user name without one. @throws CliError */
@@ -129,7 +129,7 @@ function findAdminSettings(disk: Disk): string | undefined {
     const files = listDefaultDirectories(disk).map((directory) => `${directory}/${ownFiles.security}/client.properties`);
     return files.find((path) => disk.stat(path) !== undefined);
   } catch (error) {
-    // The data may belong to another user. The caller reports a more important error.
+    // Ignore the error: the data may belong to another user, and the caller reports a more important error.
     if (error instanceof DiskError) return undefined;
     throw error;
   }

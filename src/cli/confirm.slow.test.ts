@@ -81,7 +81,7 @@ test.each([
   expect(await run(check)).toEqual({ ...before, code: 0 });
 });
 
-test('after yes, topic empty deletes the counted records, and keeps one that arrived during the question', {
+test('after confirmation, topic empty deletes the counted records, and keeps a record that arrived during the prompt', {
   timeout: 60_000,
 }, async () => {
   await run('topic create late --partitions=1');

@@ -4,7 +4,7 @@ import { CliError } from './cli-error.ts';
 import { exitCodes } from './exit-codes.ts';
 import { printNotice } from './print.ts';
 
-/** More lines would push the start of the question off the screen. */
+/** Maximum number of listed losses. More lines would push the start of the prompt off the screen. */
 const maxListedLosses = 20;
 
 export interface ConfirmFlags {

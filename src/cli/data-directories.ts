@@ -15,7 +15,7 @@ export function defaultBrokerDirectory(disk: Disk, id: number | string): string 
   return runsInImage(process.env) ? defaultDataDirectory(disk) : `${defaultDataDirectory(disk)}/${id}`;
 }
 
-/** The directories that may belong to brokers without --data. */
+/** The directories that may belong to brokers that were started without --data. */
 export function listDefaultDirectories(disk: Disk): string[] {
   const parent = defaultDataDirectory(disk);
   if (disk.stat(parent)?.kind !== 'directory') return [];

@@ -10,7 +10,7 @@ const adviceByErrorCode: Readonly<Record<string, string>> = {
   EIO: 'The disk has failed. If it holds the data of a broker, see docs/operating/lost-disks.md.',
 };
 
-/** Returns the message of an error as a sentence. Adds the fix for a DiskError, unless its message says enough. */
+/** Returns the message of an error as a sentence. For a DiskError, adds how to fix it, unless the message is already sufficient. */
 export function withDiskAdvice(error: Error): string {
   const advice = adviseOnVolume(error) ?? adviseOnDiskError(error);
   return `${error.message.replace(/\.?$/, '.')}${advice === undefined ? '' : ` ${advice}`}`;
@@ -21,7 +21,10 @@ export function adviseOnDiskError(error: Error): string | undefined {
   return error instanceof DiskError ? adviceByErrorCode[error.code] : undefined;
 }
 
-/** Docker creates the directory of a new bind mount for root, and nobody sees which user runs in a container. */
+/**
+ * Advice on permission errors in a container. Docker creates the directory of a new bind mount as root, and it is not obvious which user
+ * runs in the container.
+ */
 function adviseOnVolume(error: Error): string | undefined {
   if (!(error instanceof DiskError && ['EACCES', 'EROFS'].includes(error.code) && runsInImage(process.env))) return undefined;
   const mounts = listMountPoints(nodePlatform().disk).filter((path) => `${error.path}/`.startsWith(`${path}/`));

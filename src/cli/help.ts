@@ -3,7 +3,7 @@ import { type Command, Help, type HelpConfiguration } from 'commander';
 import { connectionFlags, connectionHeading } from './common/command-help.ts';
 import { exitCodesHelp } from './exit-codes.ts';
 
-/** The commands by task, in the order of --help. Hidden commands need a place too, or their heading would come first. */
+/** The commands by task, in the order of --help. Hidden commands must be listed too, or their heading would come first. */
 const commandsByHeading: Readonly<Record<string, readonly string[]>> = {
   'Start here:': ['up', 'down', 'topic', 'produce', 'consume', 'group', 'doctor'],
   'Work with records and schemas:': ['tail', 'schema', 'transaction', 'explore'],

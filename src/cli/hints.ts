@@ -1,9 +1,9 @@
 import { commandLine, hideSecret } from '#platform/command-line.ts';
 import { optionValues } from './own-command.ts';
 
-/** A fixed text, or one with the user's values: the argument after the words of the key, and the values of flags. */
+/** A fixed text, or a function that builds the text from the user's input: the argument after the key's words, and the flag values. */
 type Advice = string | ((name: string, valuesOf: ValuesOf) => string);
-/** Returns the values of the flags without secrets, or else the placeholder. */
+/** Returns the values of the flags with secrets hidden, or the placeholder if there are no values. */
 type ValuesOf = (placeholder: string, ...flags: string[]) => string[];
 
 const setTopicConfig: Advice = (name, valuesOf) =>
@@ -16,9 +16,8 @@ const loginAdvice = 'Put TLS and login settings into a file of Kafka client prop
 
 /**
  * Hints for users of rpk, kcat and Kafka's tools. They are shown only after the parser has rejected a command line.
- *
- * Advice by what the user has typed. A key has the first words of a command, a flag, or both. A bar separates alternatives, and the first
- * match wins. A flag with `=TEXT` matches only a value that starts with TEXT.
+ * The keys match what the user has typed. A key has the first words of a command, a flag, or both. A `|` separates alternatives, and the
+ * first match wins. A flag with `=TEXT` matches only a value that starts with TEXT.
  */
 export const hints: Readonly<Record<string, Advice>> = {
   // rpk's commands
@@ -113,7 +112,7 @@ export const hints: Readonly<Record<string, Advice>> = {
 
 /**
  * Finds the advice for a rejected command line.
- * @returns the advice about the command, and that about a flag which means the same in all commands
+ * @returns the advice about the command, and the advice about a flag that means the same in all commands
  */
 export function findHints(args: readonly string[]): { readonly command: string | undefined; readonly flag: string | undefined } {
   const valuesOf: ValuesOf = (placeholder, ...flags) => {

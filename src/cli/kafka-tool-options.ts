@@ -85,7 +85,7 @@ function ownCommandName(typed: string): string {
   return Object.hasOwn(commandAliases, name) ? commandAliases[name]! : name;
 }
 
-/** Corrects `topic list` with flags before the command. Prints no values, because they can be secret. */
+/** Suggests the correct order if flags come before the command. Prints no flag values, because they can be secret. */
 function suggestFlagOrder(args: readonly string[], commands: readonly string[]): string | undefined {
   const at = args.findIndex((arg) => commands.includes(ownCommandName(arg)));
   if (at < 1 || !args[0]!.startsWith('-')) return undefined;
@@ -93,7 +93,7 @@ function suggestFlagOrder(args: readonly string[], commands: readonly string[]):
   return `Write ${splitOption(args[0]!)[0]} and other flags after the command: ${commandLine`${words}`}`;
 }
 
-/** Corrects `produce orders paid`, where the record is an argument. */
+/** Suggests a pipe for `produce orders paid`, where the user has passed the record as an argument. */
 function suggestPipe(error: string, [command, topic = '']: readonly string[]): string | undefined {
   if (command !== 'produce' || !error.includes('too many arguments')) return undefined;
   return `Write records to stdin, as in: echo VALUE | ${commandLine`produce ${topic.startsWith('-') ? 'TOPIC' : topic}`}`;

@@ -11,7 +11,7 @@ test.each([
   expect(typedCommand(script, '/clone', { npm_command: npm })).toBe(expected);
 });
 
-test('the commands in a message start as the user typed this one, but no paths or names of packages change', () => {
+test('commands in a message use the program name that the user typed, but paths and package names stay unchanged', () => {
   const message =
     'Usage: kafka-lite-cluster [options]. Run `kafka-lite-cluster up`, or: kafka-lite-cluster topic list. See ./kafka-lite-cluster up, npx kafka-lite-cluster up and npm i kafka-lite-cluster.';
 

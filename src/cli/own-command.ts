@@ -32,7 +32,9 @@ const connectionSpellings: Readonly<Record<string, readonly string[]>> = {
   '--registry-config': [],
 };
 
-/** Ends the commands in messages of brokers, which do not know how the reader connects. The CLI knows, and replaces it. */
+/**
+ * Placeholder flag at the end of commands that a broker suggests, because brokers do not know how the user connects. The CLI replaces it.
+ */
 export const unknownAddress = '--bootstrap-server=HOST:PORT';
 
 /** The command line that this process runs. */
@@ -47,7 +49,10 @@ export function forgetInvocation(): void {
   invocation = undefined;
 }
 
-/** The user's command with another value of a flag. Advice needs the whole command, because `npm start --flag` gives the flag to npm. */
+/**
+ * Returns the user's command line with a new value for one flag. Advice must show the whole command, because `npm start --flag` passes the
+ * flag to npm.
+ */
 export function repeatCommandWith(flag: string, value: number): string {
   const args = invocation?.args ?? [];
   const own = beforeSeparator(args);
@@ -80,8 +85,8 @@ const neutralFlags = [
 ];
 
 /**
- * Replaces a suggested command that deletes or grants something with its help, if it lacks one of the user's flags. Such a flag may be
- * `--dry-run`, or may select one partition.
+ * Replaces a suggested command with its --help if the command deletes or grants something and lacks one of the user's flags. The missing
+ * flag may be `--dry-run`, or may select one partition.
  */
 export function guardTranslation(message: string, args: readonly string[]): string {
   return message.replace(suggestedCommand, (command, rest: string) => {
@@ -100,7 +105,7 @@ function connectionFlagsFor(words: readonly string[]): string[] {
   if (optionValues(words, '--data', '--bucket').length > 0) return [];
   const { program, args } = invocation;
   const connection = connectionOf(args);
-  // The user has named a cluster without its address, so the default address may belong to another cluster.
+  // Suggest a placeholder if the user has selected a cluster without giving its address. The default address may belong to another cluster.
   const isIndirect =
     ['up', 'broker', 'graduate', 'adopt'].includes(args[0] ?? '') || optionValues(args, '--data', '--zookeeper', '--profile').length > 0;
   if (isIndirect && connection.size === 0) connection.set('--bootstrap-server', 'HOST:PORT');

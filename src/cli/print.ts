@@ -10,12 +10,12 @@ export function print(text: string): void {
   process.stdout.write(escapeTerminalSequences(text));
 }
 
-/** Prints a value as one line of JSON. It escapes the characters that {@link print} would escape in a way that JSON does not allow. */
+/** Prints a value as one line of JSON. Escapes all but printable ASCII itself, because the escapes of {@link print} are not valid JSON. */
 export function printJson(value: unknown): void {
   print(`${JSON.stringify(value).replaceAll(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)}\n`);
 }
 
-/** Prints an explanation on stdout. Its commands start as the user typed this one, so that the user can paste them. */
+/** Prints an explanation on stdout. Commands in the text use the program name that the user typed, so that they can be pasted. */
 export function printExplanation(text: string): void {
   print(nameTypedCommand(text));
 }

@@ -4,13 +4,13 @@ import { exitCodes } from './exit-codes.ts';
 /** The environment variables that replace the security flags in containers. */
 export const securityVariables = { secure: 'KAFKA_LITE_SECURE', insecure: 'KAFKA_LITE_INSECURE' } as const;
 
-/** Whether the brokers that a command starts check their clients, and whether the user has chosen that they do not. */
+/** Whether the brokers that a command starts authenticate their clients, and whether the user has explicitly turned that off. */
 export interface StartSecurity {
   readonly isSecure: boolean;
   readonly insecure: boolean;
 }
 
-/** Keeps the data of a secure cluster from being served without logins by accident. @throws CliError */
+/** Prevents serving the data of a secure cluster without authentication by accident. @throws CliError */
 export function requireSameSecurity(source: string, { isSecure, insecure }: StartSecurity): void {
   if (isSecure || insecure) return;
   throw new CliError(

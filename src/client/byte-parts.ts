@@ -2,8 +2,8 @@
 const maxSeparateParts = 256;
 
 /**
- * Collects bytes that arrive in parts. Joins many parts early, because each Buffer needs more than 200 bytes of memory, however short it is.
- * Otherwise, a body of 4 MiB that arrives in parts of one byte would need more than 1 GiB.
+ * Collects bytes that arrive in parts. If there are many parts, joins them early, because even a short Buffer needs more than 200 bytes of
+ * memory. Otherwise, a body of 4 MiB that arrives in parts of one byte would need more than 1 GiB.
  */
 export class ByteParts {
   #joined: Buffer[] = [];

@@ -5,7 +5,7 @@ import type { Cluster, Recipient, SendOptions } from './cluster.ts';
 import { MetadataCache } from './metadata-cache.ts';
 import { requestMetadata } from './read-metadata.ts';
 
-/** Base class of the clusters outside a broker. They learn topics and brokers from each Metadata response that they get. */
+/** Base class of the `Cluster` implementations that run outside a broker. They learn topics and brokers from each Metadata response. */
 export abstract class CachingCluster implements Cluster {
   readonly clock: Clock;
   readonly retryTimeoutMs: number;

@@ -56,8 +56,8 @@ const MiB = 1024 * 1024;
 const defaultMaxBytes = 16 * MiB;
 
 /**
- * A server decompresses at most this much of a batch for a client, because each request starts at the beginning of the batch. A small
- * server has no room for 16 MiB in two threads, so it reads 6 MiB: enough for its largest record.
+ * Maximum bytes of one batch that a server decompresses for a client. The limit exists because each request starts at the beginning of the
+ * batch. A small server has no room for 16 MiB in two threads, so it reads 6 MiB: enough for its largest record.
  */
 export function maxDecompressedBytesOf(account: DecompressionAccount | undefined): number {
   return Math.max(6 * MiB, Math.min((account?.limitBytes ?? Number.POSITIVE_INFINITY) / 4 - 4 * MiB, 16 * MiB));

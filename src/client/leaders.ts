@@ -32,7 +32,7 @@ export function findLeader(
   const topic = topics.byId(id);
   if (topic === undefined && topics.byName(name) !== undefined)
     throw new KafkaError('UNKNOWN_TOPIC_ID', `topic ${name} was deleted and recreated while it was in use`);
-  // A Metadata response without the topic proves nothing, because some brokers learn of new topics late.
+  // Only live metadata proves a deletion. A Metadata response may lack the topic, because some brokers learn of new topics late.
   if (topic === undefined && cluster.hasLiveMetadata)
     throw new KafkaError('UNKNOWN_TOPIC_ID', `topic ${name} was deleted while it was in use`);
   return leaderIn(topic, { topic: name, partition });

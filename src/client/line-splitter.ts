@@ -18,7 +18,7 @@ export class LineSplitter {
     }
     this.#rest.push(chunk.subarray(0, last));
     const lines = this.#rest.take();
-    // A copy, because a short rest would keep the whole chunk in memory.
+    // Copy the incomplete line, because a short slice would keep the whole chunk in memory.
     if (last + 1 < chunk.length) this.#rest.push(Buffer.from(chunk.subarray(last + 1)));
     return lines;
   }

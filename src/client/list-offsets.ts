@@ -46,7 +46,8 @@ export function findOffsets(
     });
     const topics = Array.from(byTopic, ([name, partitions]) => ({ name, partitions }));
     const pending = cluster.send(leader, listOffsets, { replicaId: -1, isolationLevel: isolationLevelCode(isolation), topics });
-    // A leader that hangs loses all its partitions, so it is enough to watch one of them. The request has its own timeout.
+    // Watch only one partition for a new leader, because a hung broker loses the leadership of all its partitions. The request has its own
+    // timeout.
     const { topic, current } = requests[0]!;
     const link = createLeaderLink(cluster, topic, current.partition);
     const response = await awaitLeaderResponse(link, current, pending, Number.POSITIVE_INFINITY);

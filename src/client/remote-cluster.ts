@@ -66,7 +66,7 @@ export class RemoteCluster extends CachingCluster {
       } catch (error) {
         if (!(error instanceof NetworkError) || (to === 'controller' && error.code !== 'ECONNREFUSED')) throw error;
         securityError ??= securityErrorOf(error);
-        // Another broker would reject the same login. Failed logins delay the other logins of the user.
+        // Do not try another broker, which would reject the same login. Failed logins also delay the user's other logins.
         if (securityError?.cause instanceof KafkaError) throw error;
         this.#unresponsive.add(formatAddress(address));
         failures.push(unreachableMessage(address, error));

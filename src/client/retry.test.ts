@@ -25,7 +25,7 @@ test.each([
   expect(isRetriableFailure(error)).toBe(expected);
 });
 
-test('after a write without a response, the error of a later attempt is an unknown outcome', async () => {
+test('if a write gets no response, an error in a later attempt is reported as an unknown outcome', async () => {
   expect(await errorAfter('write', [reset, notFound])).toBeInstanceOf(UnknownOutcomeError);
 });
 

@@ -3,7 +3,7 @@ import { isRetriable, KafkaError } from '#protocol';
 import type { Cluster } from './cluster.ts';
 import { UnknownOutcomeError } from './unknown-outcome.ts';
 
-/** The topic is gone for good, so a retry cannot help, although Kafka's error is a retriable one. */
+/** The topic was deleted. The client does not retry this error, although Kafka marks its error code as retriable. */
 export class TopicDeletedError extends KafkaError {
   constructor(message: string) {
     super('UNKNOWN_TOPIC_OR_PARTITION', message);

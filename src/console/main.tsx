@@ -5,7 +5,7 @@ import './styles/components.css';
 import { render } from 'preact';
 import { App } from './app.tsx';
 
-// The icon has a relative URL, which the browser would resolve again for each view.
+// Make the icon's URL absolute, because the browser would resolve a relative URL again for each view.
 const icon = document.querySelector<HTMLLinkElement>('link[rel=icon]')!;
 icon.setAttribute('href', icon.href);
 

@@ -47,7 +47,7 @@ export function orIfMissing<T, Fallback>(request: Promise<T>, fallback: Fallback
   return request.catch((error: unknown) => (hasStatus(error, 404) ? fallback : Promise.reject(error)));
 }
 
-/** @param signal makes the request a read, which is repeated once, because the page may have switched to another broker */
+/** @param signal marks the request as a read. A failed read is retried once, because the page may have switched to another broker */
 async function send<T>(method: string, path: string, { body, signal }: { body?: unknown; signal?: AbortSignal } = {}): Promise<T> {
   const content = body !== undefined && { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } };
   const request = () => fetchAsUser(baseUrl + path, { method, signal: signal ?? null, ...content });
@@ -61,7 +61,7 @@ const get = <T>(path: string, signal: AbortSignal) => send<T>('GET', path, { sig
 const versionsPath = (subject: string) => pathOf('subjects', subject, 'versions');
 const configPath = (subject: string | undefined) => (subject === undefined ? '/config' : pathOf('config', subject));
 
-/** For configs, a subject of undefined means the whole registry. All methods throw RegistryError. */
+/** The registry client. In config methods, an undefined subject means the whole registry. All methods throw RegistryError. */
 export const registry = {
   listSubjects: (deleted: boolean, signal: AbortSignal) => get<string[]>(`/subjects?deleted=${deleted}`, signal),
   /** The subjects whose names start with the name of a topic. */
@@ -69,7 +69,7 @@ export const registry = {
     get<string[]>(`/subjects?subjectPrefix=${encodeURIComponent(topic)}-`, signal),
   listVersions: (subject: string, deleted: boolean, signal: AbortSignal) =>
     orIfMissing(get<number[]>(`${versionsPath(subject)}?deleted=${deleted}`, signal), []),
-  /** A number also finds a soft-deleted version. */
+  /** Gets one version of a subject. A version number, unlike `latest`, also finds a soft-deleted version. */
   async getVersion(subject: string, version: number | 'latest', signal: AbortSignal): Promise<SubjectVersion> {
     const found = await get<SubjectVersion>(`${versionsPath(subject)}/${version}?deleted=${version !== 'latest'}`, signal);
     // Registries omit the defaults.
@@ -86,7 +86,7 @@ export const registry = {
   /** The ids of the schemas that reference a version. */
   listReferrers: ({ subject, version }: VersionName, signal: AbortSignal) =>
     orIfMissing(get<number[]>(`${versionsPath(subject)}/${version}/referencedby`, signal), []),
-  /** Compares a schema with the versions that a registration would compare it with. */
+  /** Checks a schema's compatibility against the same versions that a registration would use. */
   check: (subject: string, body: SchemaContent, signal: AbortSignal) =>
     send<{ is_compatible: boolean; messages?: string[] }>('POST', `/compatibility${versionsPath(subject)}?verbose=true`, { body, signal }),
   lookUp: (subject: string, body: SchemaContent, signal: AbortSignal) =>

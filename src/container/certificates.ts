@@ -24,7 +24,9 @@ export function fillCertificates(setUp: SetUp): void {
   refuseRevocationChecks(setUp);
 }
 
-/** Fills in Bitnami's variables. Passes `required` on even without TLS, so that the broker warns that it has no effect. */
+/**
+ * Fills in `ssl.client.auth` from Bitnami's variables. Sets `required` even without TLS, so that the broker warns that it has no effect.
+ */
 function fillClientAuth(setUp: SetUp, usesTls: boolean): void {
   const pattern = /^KAFKA_TLS_(?:(.+)_)?CLIENT_AUTH$/;
   for (const variable of setUp.variablesLike(pattern)) {
@@ -35,7 +37,10 @@ function fillClientAuth(setUp: SetUp, usesTls: boolean): void {
   }
 }
 
-/** Refuses Java's check of CRLs and OCSP if clients have certificates. Without the check, a revoked certificate could log in. */
+/**
+ * Refuses to start if Java's CRL or OCSP check is configured and clients have certificates. Our brokers lack that check, so a revoked
+ * certificate could log in.
+ */
 function refuseRevocationChecks(setUp: SetUp): void {
   const names = [...setUp.own.keys(), ...setUp.filled.keys()];
   if (!names.some((name) => name.endsWith('ssl.client.auth') && setUp.get(name) !== 'none')) return;
@@ -73,7 +78,7 @@ export function findBitnamiFile({ disk }: Pick<SetUp, 'disk'>, file: string): st
   return bitnamiDirectories.map((directory) => `${directory}/${file}`).findLast((path) => disk.stat(path) !== undefined);
 }
 
-/** Translates a path in the directory that Bitnami's image copies mounted files to. Other paths stay as they are. */
+/** Maps a path in the directory to which Bitnami's image copies mounted files back to the mounted file. Other paths stay unchanged. */
 export function beforeBitnamiCopy(files: Pick<SetUp, 'disk'>, path: string): string {
   const prefix = `${bitnamiDirectories[0]}/`;
   return (path.startsWith(prefix) && findBitnamiFile(files, path.slice(prefix.length))) || path;

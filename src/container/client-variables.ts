@@ -21,7 +21,7 @@ export function clientEnvironment(where: ClusterAddresses): Record<string, strin
   return Object.fromEntries(Object.entries(clientVariables).map(([variable, what]) => [variable, where[what]]));
 }
 
-/** Variables with which clients log in, and that no broker setting has. `broker` ignores them. */
+/** Client login variables that match no broker setting. `broker` ignores them. */
 export const loginVariables: ReadonlySet<string> = new Set([
   'KAFKA_SECURITY_PROTOCOL',
   'KAFKA_SASL_MECHANISM',

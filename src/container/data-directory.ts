@@ -36,7 +36,7 @@ export function listMountPoints(disk: Disk): string[] {
 /** Refuses a directory that Apache Kafka has written, unless `adopt` has prepared it. The broker would change it for good. */
 export function refuseDataOfKafka(setUp: SetUp, directory: string): void {
   const properties = setUp.read(`${directory}/meta.properties`);
-  // Java writes the date into a comment.
+  // Recognize Kafka's file by the date that Java writes into a comment, or by `version=0`.
   if (properties === undefined || !/^(#\s*\w.*\d:\d\d:\d\d|version=0)/m.test(properties)) return;
   if (setUp.disk.stat(`${directory}/${ownFiles.electionCopy}`) !== undefined) return;
   const usedZooKeeper = /^version=0/m.test(properties);

@@ -26,7 +26,7 @@ export function refuseCommands(setUp: SetUp): void {
   }
 }
 
-/** A single node needs no id. It takes that of the only voter, or 1. */
+/** Fills in a missing node id: the id of the only voter, or 1. Refuses to start if the cluster has several nodes. */
 export function fillNodeId(setUp: SetUp): void {
   if (setUp.get('node.id') !== undefined || setUp.get('broker.id') !== undefined) return;
   const voters = splitList(setUp.get('controller.quorum.voters'));
@@ -41,7 +41,7 @@ export function fillNodeId(setUp: SetUp): void {
  */
 export function fillListeners(setUp: SetUp): boolean {
   const old = (suffix: string) => setUp.variable(`KAFKA_${suffix}`) ?? setUp.variable(`KAFKA_CFG_${suffix}`);
-  // Kubernetes sets KAFKA_PORT to a URL.
+  // Accept only a number, because Kubernetes sets KAFKA_PORT to a URL.
   const ownPort = /^\d+$/.exec(old('PORT') ?? old('PORT_NUMBER') ?? '')?.[0];
   const port = /(?:^|,)\s*PLAINTEXT:\/\/[^,]*:(\d+)/.exec(setUp.get('listeners') ?? '')?.[1] ?? ownPort ?? defaultPort;
   const host = old('ADVERTISED_HOST_NAME');

@@ -68,7 +68,8 @@ export function readEnvironment(environment: Environment): EnvironmentSettings {
       else notes.push(unknownSettingNote(variable, rest));
       continue;
     }
-    // Compose makes an empty value of a missing substitution. Only an empty algorithm has a meaning.
+    // Skip empty values, which Compose produces for an unset variable. Only the endpoint identification algorithm has a meaningful empty
+    // value.
     if (value.trim() === '' && !name.endsWith('ssl.endpoint.identification.algorithm')) continue;
     const other = variables.get(name);
     if (other !== undefined && settings.get(name) !== value) notes.push(`${other}: ignored, because ${variable} is set too.`);

@@ -7,7 +7,7 @@ import { markBrokerStart, runsInImage } from './status.ts';
 import type { ZooKeeperBroker } from './zookeeper.ts';
 import { ZooKeeperPresence } from './zookeeper-presence.ts';
 
-/** How long a refused broker waits for ZooKeeper, so that the other brokers of its file stop too. */
+/** How long a refused broker waits for ZooKeeper, so that the other brokers of its Compose file stop too. */
 const zooKeeperTimeoutMs = 10_000;
 /** How long a new broker waits for ZooKeeper, and then for the other brokers. */
 const peersTimeoutMs = 60_000;

@@ -137,8 +137,8 @@ function readBitnamiUsers(setUp: SetUp): Map<string, string> {
 }
 
 /**
- * @param storesUsers whether the clients become users of the cluster. PLAIN then checks their stored passwords. A copy in the JAAS settings
- * would stay valid after a removal or a new password
+ * @param storesUsers whether the clients become users of the cluster. PLAIN then checks their stored passwords, because a copy in the JAAS
+ * settings would outlive a removal or a password change
  */
 function fillBitnamiLogins(setUp: SetUp, listener: SaslListener, clients: ReadonlyMap<string, string>, storesUsers: boolean): void {
   const isController = splitList(setUp.get('controller.listener.names')).includes(listener.name);
@@ -147,7 +147,8 @@ function fillBitnamiLogins(setUp: SetUp, listener: SaslListener, clients: Readon
   const password = isController || listener.name === interBroker ? setUp.secret(`${prefix}_PASSWORD`) : undefined;
   const username = setUp.secret(`${prefix}_USER`) ?? defaultUser;
   const login = password === undefined ? [] : Object.entries({ username, password });
-  // If this broker logs in as one of the clients, other brokers may use other ones. They must log in before any user is stored.
+  // If this broker logs in as one of the client users, other brokers may use the other client users. Keep the super users in the settings,
+  // because brokers must log in before any user is stored.
   const brokers = password !== undefined && clients.get(username) === password ? splitList(setUp.get('super.users'), ';') : [];
   const inSettings = isController ? [] : [...clients].filter(([name]) => !storesUsers || brokers.includes(`User:${name}`));
   const users = inSettings.map(([name, secret]) => [`user_${name}`, secret] as const);
@@ -169,8 +170,8 @@ function readJaasOptions(setUp: SetUp, listener: SaslListener, mechanism: string
 }
 
 /**
- * Whether this is the SCRAM login of a broker with ZooKeeper. Such a broker works only after a script has written its user to ZooKeeper.
- * Without the user, nobody could log in to create the others.
+ * Whether this is the inter-broker SCRAM login of a ZooKeeper set-up. Such a broker works only after a script has written its user to
+ * ZooKeeper. Without that user, nobody could log in to create the other users.
  */
 function isStoredInZooKeeper(setUp: SetUp, listener: SaslListener, mechanism: string): boolean {
   return (

@@ -10,15 +10,15 @@ export interface MergedSettings {
   readonly sources: ReadonlyMap<string, string>;
 }
 
-/** Something that a broker cannot honour, and the lines of the Compose file that solve it. */
+/** A part of the set-up that a broker cannot support, and the Compose file lines that fix it. */
 interface Problem {
   readonly text: string;
   readonly lines: readonly string[];
 }
 
 /**
- * The variables, files and settings of one broker, while the conventions of other images complete them. A convention only fills in missing
- * settings, so the user's own always win.
+ * The variables, files and settings of one broker, to which the conventions of other images are applied. A convention only fills in missing
+ * settings, so the user's own settings always win.
  */
 export class SetUp {
   readonly disk: Disk;
@@ -35,7 +35,10 @@ export class SetUp {
     this.disk = disk;
   }
 
-  /** Whether the set-up was written for Bitnami's image. Other images ignore `KAFKA_CFG_`, so its use for minor settings proves nothing. */
+  /**
+   * Whether the set-up was written for Bitnami's image. Only essential `KAFKA_CFG_` variables count: other images ignore the prefix, so its
+   * use for minor settings proves nothing.
+   */
   get isForBitnami(): boolean {
     const names = ['listeners', 'advertised.listeners', 'zookeeper.connect', 'process.roles'];
     return names.some((name) => this.variable(`KAFKA_CFG_${toVariableSuffix(name)}`)) || 'ALLOW_PLAINTEXT_LISTENER' in this.#environment;

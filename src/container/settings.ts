@@ -101,7 +101,7 @@ function readOwnSettings(environment: Environment, disk: Disk, readsFile: boolea
   for (const [name, value] of settings) all.set(name, isContainer ? parsePropertyValue(value) : value);
   // With -1, ZooKeeper generated the id.
   if (all.get('broker.id')?.trim() === '-1') all.delete('broker.id');
-  // Apache Kafka ignores this setting, so files have it in a form that was never checked.
+  // Add a missing `http://`. Apache Kafka ignores this setting, so existing files contain values that were never validated.
   const registry = all.get('schema.registry.url');
   if (registry !== undefined)
     all.set(
@@ -112,14 +112,17 @@ function readOwnSettings(environment: Environment, disk: Disk, readsFile: boolea
   return { settings: all, variables: new Map([...Array.from(inFile.keys(), (name) => [name, file!] as const), ...variables]), notes };
 }
 
-/** Names the system properties beside a JAAS file. Without that file, a note says that the whole variable is ignored. */
+/**
+ * Warns about the ignored system properties in KAFKA_OPTS if it also names a JAAS file. Without a JAAS file, another note says that the
+ * whole variable is ignored.
+ */
 function warnAboutJavaProperties(setUp: SetUp): void {
   const options = setUp.variable('KAFKA_OPTS') ?? '';
   const others = jaasFilePattern.test(options) ? options.replace(jaasFilePattern, '').match(/(?<=^|\s)-D[^\s=]+/g) : null;
   if (others !== null) setUp.notes.push(`KAFKA_OPTS: ignoring ${others.join(', ')}. Brokers have no JVM.`);
 }
 
-/** The broker would also reject these values, but only one at each start. */
+/** Reports all invalid values together. The broker would also reject them, but only one per start. */
 function refuseInvalidValues(setUp: SetUp): void {
   for (const [name, value] of setUp.own) {
     if (name === 'node.id' || brokerConfigDefinition(name) === undefined) continue;

@@ -18,7 +18,7 @@ test.each([
   expect([...seen, read()]).toEqual([undefined, 'no controller\n', health]);
 });
 
-test('tools can leave users only in a container with listeners, until its broker starts', async () => {
+test('tools can save users for a broker only in a container that has listeners, and only before the broker starts', async () => {
   const disk = memoryDisk();
   disk.makeDirectory('/dev/shm');
   const init = { KAFKA_LITE_CONTAINER: 'true', KAFKA_ZOOKEEPER_CONNECT: 'ignored' };

@@ -1,7 +1,10 @@
 import type { ScramMechanism } from '#metadata';
 import { type Address, type Disk, type Environment, ignoreError, type Platform, readTextIfExists, sleep } from '#platform';
 
-/** Files in /dev/shm are writable in a read-only container, and disappear when it restarts. deploy/docker/healthcheck.sh reads the first. */
+/**
+ * Path of a broker's health file, which deploy/docker/healthcheck.sh reads. Files in /dev/shm are writable in a read-only container, and
+ * disappear when it restarts.
+ */
 const healthFileOf = (id: number) => `/dev/shm/kafka-lite-cluster.health.${id}`;
 const brokersFile = '/dev/shm/kafka-lite-cluster.brokers';
 const addressFile = '/dev/shm/kafka-lite-cluster.address';
@@ -17,8 +20,8 @@ export function runsInImage(environment: Environment): boolean {
 }
 
 /**
- * Makes these brokers those of the container, so that the health check waits for them.
- * @returns false if the container has other ones. A broker that a user tries with `docker exec` must not replace them
+ * Registers these brokers as the container's brokers, so that the health check waits for them.
+ * @returns false if the container already has other brokers. A broker that a user starts with `docker exec` must not replace them
  */
 export async function expectBrokers(disk: Disk, ids: readonly number[]): Promise<boolean> {
   if ((readTextIfExists(disk, brokersFile) ?? ids.join()) !== ids.join()) return false;
@@ -74,7 +77,7 @@ interface Contact {
   readonly route?: { readonly advertised: Address; readonly listener: Address };
 }
 
-/** Remembers the brokers that this container works with, for commands without an address, and tools that name only ZooKeeper. */
+/** Saves the broker address of this container. Commands without an address use it, and so do tools that name only ZooKeeper. */
 export async function saveBrokerAddress(
   { disk }: Pick<Platform, 'disk'>,
   bootstrapServers: string,
@@ -104,7 +107,7 @@ export interface FormattedUser {
   readonly password: string;
 }
 
-/** Leaves users for the broker that starts next in this container. */
+/** Saves users for the broker that starts next in this container. */
 export async function saveFormattedUsers(disk: Disk, users: readonly FormattedUser[]): Promise<void> {
   await disk.replace(usersFile, Buffer.from(JSON.stringify([...readFormattedUsers(disk), ...users])), 'create-private');
 }
@@ -114,7 +117,10 @@ export function readFormattedUsers(disk: Disk): FormattedUser[] {
   return JSON.parse(readTextIfExists(disk, usersFile) ?? '[]');
 }
 
-/** Tells tools that {@link saveFormattedUsers} comes too late. A broker calls it before it reads the users. */
+/**
+ * Marks the broker as started, so that tools know it is too late for {@link saveFormattedUsers}. A broker calls this before it reads the
+ * users.
+ */
 export async function markBrokerStart(disk: Disk): Promise<void> {
   await tryToSave(disk, startFile, '');
 }
@@ -124,7 +130,7 @@ export function hasBrokerStarted(disk: Disk): boolean {
   return disk.stat(startFile) !== undefined;
 }
 
-/** Whether this container has the listeners of a broker that has not started yet. An init container has none. */
+/** Whether this container is configured with listeners, and its broker has not started yet. An init container has no listeners. */
 export function isBeforeBrokerStart(environment: Environment, disk: Disk): boolean {
   const hasListeners = Object.keys(environment).some((variable) => /^KAFKA_(CFG_)?(ADVERTISED_)?LISTENERS$/.test(variable));
   return runsInImage(environment) && hasListeners && !hasBrokerStarted(disk) && readBrokerAddress(disk) === undefined;

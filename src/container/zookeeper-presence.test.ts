@@ -43,7 +43,7 @@ test.each([
   expect(await world.finish(resultWithin(clock, 5000, first.otherBroker))).toBe(found);
 });
 
-test('a broker that restarts with another address does not take its previous run for another broker', async () => {
+test('a broker that restarts with another address does not mistake its previous run for another broker', async () => {
   const world = new SimulatedWorld({ seed: 1 });
   await world.finish(startZooKeeper(world));
   const first = new ZooKeeperPresence(world.node('first').platform, 'keeper', 'A://old:1');
@@ -70,7 +70,7 @@ test.each([
   expect(await world.finish(resultWithin(clock, 30_000, otherBroker))).toBe(found);
 });
 
-test('a broker without an id finds another one at once if that one starts later', async () => {
+test('a broker without an id immediately finds a second broker that starts later', async () => {
   const world = new SimulatedWorld({ seed: 1 });
   await world.finish(startZooKeeper(world));
   const first = new ZooKeeperPresence(world.node('first').platform, 'keeper', 'A://a:1');

@@ -12,8 +12,8 @@ const allPermissions = 31;
 const ephemeralFlag = 1;
 
 /**
- * Tells the brokers of a Compose file with ZooKeeper about each other. Each of them creates an ephemeral node in the root of ZooKeeper,
- * and lists the root every second. ZooKeeper is optional: all errors only cause another attempt.
+ * Lets the brokers of a Compose file discover each other through its ZooKeeper. Each broker creates an ephemeral node in ZooKeeper's root,
+ * and lists the root every second. ZooKeeper is optional: every error only causes a retry.
  */
 export class ZooKeeperPresence {
   /** Resolves with the name of another broker. */
@@ -49,7 +49,7 @@ export class ZooKeeperPresence {
     this.#connect();
   }
 
-  /** Waits until the other brokers can see this one, if there is a container with ZooKeeper. It may still be starting. */
+  /** Waits until this broker is registered in ZooKeeper, if a ZooKeeper container exists. That container may still be starting. */
   async whenRegistered(timeoutMs: number): Promise<void> {
     const { clock, network } = this.#platform;
     const { host } = this.#address;
@@ -62,8 +62,8 @@ export class ZooKeeperPresence {
 
   /**
    * Waits until ZooKeeper lists `count` brokers. Each broker registers before it reads, so the later of two always sees the earlier one,
-   * and they cannot found two clusters.
-   * @returns the addresses of the others; fewer after the timeout, and none at once if this broker is not registered
+   * and they cannot form two clusters.
+   * @returns the addresses of the other brokers; fewer after the timeout, and none at once if this broker is not registered
    */
   async findPeers(count: number, timeoutMs: number): Promise<string[]> {
     const { clock } = this.#platform;
@@ -73,7 +73,7 @@ export class ZooKeeperPresence {
     return [...this.#addresses].flatMap(([node, address]) => (node === this.#node ? [] : [address]));
   }
 
-  /** Removes the node of this broker. Its next run may have another name, and would take the node for another broker. */
+  /** Removes this broker's node. The next run may have another name, and would mistake the node for another broker. */
   async leave(): Promise<void> {
     this.#hasLeft = true;
     if (this.#endSession !== undefined) await waitUpTo(this.#platform.clock, pollIntervalMs, this.#endSession());
@@ -85,7 +85,7 @@ export class ZooKeeperPresence {
     const connection = network.connect(this.#address, { timeoutMs: sessionTimeoutMs });
     const send = (...fields: Buffer[]) => connection.write([sized(Buffer.concat(fields))]);
     const closed = Promise.withResolvers<void>();
-    // The node of the previous run may still exist, so this broker tries to create its node again each time.
+    // Try to create this broker's node at every poll, because the node of the previous run may still exist.
     const poll = () => {
       if (this.#hasLeft) return;
       this.#endSession = () => {
@@ -123,7 +123,7 @@ export class ZooKeeperPresence {
   #readChildren(response: Buffer): void {
     const nodes = new Set<string>();
     this.#addresses = new Map();
-    // The names follow the id of the request, the last transaction, an error code and their number.
+    // The node names start after the request id, the last transaction id, an error code and the number of names.
     for (let position = 20; position + 4 <= response.length; ) {
       const [node = '', address] = response.toString('utf8', position + 4, (position += 4 + response.readUInt32BE(position))).split('=');
       nodes.add(node);
@@ -137,7 +137,7 @@ export class ZooKeeperPresence {
     }
   }
 
-  /** Whether this broker may have left the node, if it was killed and has a new address. Such a node soon expires. */
+  /** Whether the node may be left over from a killed run of this broker that had another address. Such a node soon expires. */
   #mayBePreviousRun(node: string): boolean {
     const hasId = [node, this.#node].some((each) => /@\d+$/.test(each));
     return !hasId && this.#earlier!.nodes.has(node) && this.#platform.clock.monotonic() < this.#earlier!.expireAtMs;

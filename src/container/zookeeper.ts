@@ -12,25 +12,29 @@ const replicationSettings = [
 export interface ZooKeeperBroker {
   /** The value of `zookeeper.connect`. */
   readonly connect: string;
-  /** Tells this broker from the others of its cluster. */
+  /** Distinguishes this broker from the other brokers of its cluster. */
   readonly name: string;
   /** Whether its settings need other brokers. */
   readonly isOneOfSeveral: boolean;
-  /** For one of several that the others can reach: its inter-broker address, and how many brokers its settings need. */
+  /**
+   * The broker's inter-broker address, and how many brokers its settings need. Set only if it is one of several brokers, and the others can
+   * reach it.
+   */
   readonly member: { readonly address: string; readonly count: number } | undefined;
   /** Returns the error for the case that ZooKeeper knows another broker. */
   readonly refuse: (other: string) => UserError;
 }
 
 /**
- * Refuses a broker that expects others, which would otherwise form a cluster of its own. load.ts lifts the refusal if ZooKeeper names them.
- * One container sees only its own settings, so a broker without evidence of others starts. Call it only for a broker without peers.
+ * Refuses a broker that expects other brokers, because it would form a cluster of its own. load.ts lifts the refusal if ZooKeeper lists
+ * those brokers. A container sees only its own settings, so a broker starts if they show no sign of others. Call this only for a broker
+ * without peers.
  * @returns undefined if the broker has no ZooKeeper
  */
 export function checkZooKeeperBroker(setUp: SetUp, hostName: string, isContainer: boolean): ZooKeeperBroker | undefined {
   const connect = setUp.zooKeeper;
   const hasOldId = setUp.own.has('broker.id') && !setUp.own.has('node.id');
-  // The old name of the id shows a file from which the user has only removed ZooKeeper.
+  // `broker.id` without `node.id` suggests a ZooKeeper set-up from which the user has only removed ZooKeeper.
   if (connect === undefined && !(isContainer && hasOldId)) return undefined;
   const evidence = findEvidenceOfOthers(setUp, hostName);
   if (evidence === undefined) warnIfNotFirst(setUp, hostName);
@@ -71,7 +75,7 @@ function warnIfNotFirst(setUp: SetUp, hostName: string): void {
   );
 }
 
-/** Finds a setting with which Apache Kafka could not work alone. */
+/** Finds a setting with which a single Apache Kafka broker could not work. */
 function findEvidenceOfOthers(setUp: SetUp, hostName: string): string | undefined {
   const replicated = replicationSettings.find((name) => Number(setUp.get(name)) > 1);
   if (replicated !== undefined) return `${setUp.sourceOf(replicated)} is ${setUp.get(replicated)}`;

@@ -5,7 +5,8 @@ import { toOptionError } from './read-set-up.ts';
 import { waitUntil } from './wait-until.ts';
 
 /**
- * Creates what the cluster lacks of a description. Resolves when all reachable brokers have applied every earlier metadata change.
+ * Creates the parts of a description that the cluster lacks. Resolves when all reachable brokers have applied every earlier metadata
+ * change.
  * @throws OptionError, KafkaError
  */
 export async function applySetUp(
@@ -24,7 +25,7 @@ export async function applySetUp(
   await untilSameMetadata(cluster);
 }
 
-/** Waits until all reachable brokers have the latest metadata of any of them. */
+/** Waits until all reachable brokers have caught up with the broker that has the newest metadata. */
 export async function untilSameMetadata(cluster: DirectCluster): Promise<void> {
   const offsets = cluster.reachableBrokers.map((broker) => broker.cluster!.metadata.offset);
   await waitUntil(cluster.clock, 'the same metadata on all brokers', () => {

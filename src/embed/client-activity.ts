@@ -6,9 +6,9 @@ import type { ClientConnection } from '#transport';
 
 /** How long a client may take to connect again after a fault. It is the longest default backoff of librdkafka. */
 const reconnectMs = 10_000;
-/** How long a sign counts that a consumer is still starting. It is several times the longest empty fetch of a test cluster. */
+/** How long to wait for a consumer that may still be starting. It is several times the longest empty fetch of a test cluster. */
 export const maxDoubtMs = 2_000;
-/** Bounds what is remembered of a cluster that is never reset. */
+/** Maximum size of each map, so that memory stays bounded in a cluster that is never reset. */
 const maxEntries = 10_000;
 
 const recordApis = new Set(['Produce', 'Fetch', 'ShareFetch']);
@@ -30,7 +30,7 @@ interface Client {
   /** The partitions of its fetch session, as `topic-partition`. */
   readonly session: Set<string>;
   readonly fetchedAt: Map<string, Moment>;
-  /** The group whose response to a first JoinGroup it waits for. Old clients have no member id until then. */
+  /** The group that the client is joining, while its first JoinGroup is pending. Old clients have no member id until the response. */
   joiningGroup?: string | undefined;
   /** Monotonic time. */
   lostAt?: number;
@@ -40,17 +40,17 @@ interface Member {
   client: Client;
   /** When it sent its last request. */
   seenAt: Moment;
-  /** When it got its first and its current assignment. Infinite while it waits for one. */
+  /** When the member got its first assignment, and its current assignment. Infinite while it waits for an assignment. */
   firstAssignedAt: Moment;
   assignedAt: Moment;
-  /** An early fetch of its current assignment. */
+  /** When the member was first seen fetching its current assignment. */
   fetchingSince?: Moment;
 }
 
 /** A ListOffsets request, or its response. */
 type Lookup = { topics: { name: string; partitions: { partitionIndex: number; errorCode?: string }[] }[] };
 
-/** The fields that the requests and responses of all group protocols share, or lack. */
+/** The fields to read from the requests and responses of all group protocols. Each field may be missing. */
 interface GroupMessage {
   readonly groupId?: string;
   readonly memberId?: string | null;
@@ -59,19 +59,19 @@ interface GroupMessage {
 }
 
 /**
- * What the clients of a test cluster do, across all brokers: who is connected, and which topics and groups they use. Waits, resets and the
- * report of a failed test rely on it. No single broker knows this, because a fetch names no group.
+ * Tracks the clients of a test cluster across all brokers: who is connected, and which topics and groups they use. Waits, resets and the
+ * report of a failed test rely on this. No single broker has this information, because a fetch names no group.
  */
 export class ClientActivity {
   /** The errors since the last reset, and how often each has occurred. */
   readonly errors = new BoundedMap<string, number>(maxEntries);
   /** The fetch offsets since the last reset, by client id and partition. */
   readonly positions = new BoundedMap<string, Map<string, { readonly first: bigint; last: bigint }>>(maxEntries);
-  /** Each is called once, when its group gets a new member. */
+  /** Callbacks by group id. Each is called once, when its group gets a new member. */
   readonly onNewMember = new Map<string, () => void>();
   readonly #clock: Clock;
   readonly #topicOf: (topicId: string) => string | undefined;
-  /** Has no client that is gone. */
+  /** The clients by connection. Clients that are gone are removed. */
   readonly #clients = new Map<ClientConnection, Client>();
   readonly #members = new BoundedMap<string, Member>(maxEntries);
   readonly #topicsCreatedAt = new BoundedMap<string, Moment>(maxEntries);
@@ -112,7 +112,7 @@ export class ClientActivity {
   }
 
   noteError(text: string): void {
-    // Every first JoinGroup gets this error.
+    // Do not count this error, because every first JoinGroup gets it.
     if (!text.includes('MEMBER_ID_REQUIRED')) this.errors.set(text, (this.errors.get(text) ?? 0) + 1);
   }
 
@@ -135,7 +135,7 @@ export class ClientActivity {
     return this.#present().some(isSignOfLife) ? 'lost' : 'gone';
   }
 
-  /** Whether a new member has begun to join the group since the last request of this one. */
+  /** Whether a new member has begun to join the group since the given member's last request. */
   hasSuccessor(groupId: string, memberId: string): boolean {
     if (this.#connected().some(({ joiningGroup }) => joiningGroup === groupId)) return true;
     return (this.#newMemberAt.get(groupId) ?? 0) > (this.#members.get(memberId)?.seenAt ?? this.#now);
@@ -154,8 +154,8 @@ export class ClientActivity {
   }
 
   /**
-   * Whether a member has paused a partition that it does not fetch: it knows where to start there, and keeps fetching others. One such
-   * fetch proves nothing, because an application may ask for the offsets itself, before its client does.
+   * Whether a member has paused a partition that it does not fetch. True if the member knows its start offset there, and keeps fetching
+   * other partitions. A single fetch proves nothing, because an application may look up the offsets before its client does.
    * @param assigned all partitions of the member
    */
   hasPaused(memberId: string, partition: string, assigned: readonly string[], isCommitted: boolean): boolean {
@@ -168,14 +168,17 @@ export class ClientActivity {
     return lookup !== 'pending' && (isCommitted || lookup > member.firstAssignedAt) && lastFetch - member.fetchingSince! >= maxDoubtMs;
   }
 
-  /** The topics that clients have written or read, and those that a client has created before one of these members began to consume. */
+  /**
+   * Returns the topics that clients have written or read. Also includes topics that a client created before one of these members began to
+   * consume.
+   */
   topicsInUse(memberIds: readonly string[]): Set<string> {
     const startedAt = Math.max(0, ...memberIds.map((id) => this.#members.get(id)?.firstAssignedAt ?? 0));
     const created = [...this.#topicsCreatedAt].flatMap(([topic, createdAt]) => (createdAt < startedAt ? [topic] : []));
     return new Set([...created, ...this.#present().flatMap(({ topics }) => [...topics])]);
   }
 
-  /** Forgets what belongs to the last test. */
+  /** Forgets the activity of the last test. */
   reset(deletedTopics: readonly string[]): void {
     this.errors.clear();
     this.positions.clear();
@@ -217,7 +220,7 @@ export class ClientActivity {
     this.#clients.set(connection, client);
     connection.onClose(() => {
       if (!connection.isClosedByClient) client.lostAt ??= this.#clock.monotonic();
-      // A client that has closed its last connection has stopped, and will not replace those that it has lost.
+      // A client that has closed its last connection has stopped. It will not replace its lost connections, so forget them too.
       const own = [...this.#clients.values()].filter((other) => other.clientId === client.clientId);
       const hasStopped = connection.isClosedByClient && own.every((other) => this.#presenceOf(other) !== 'connected');
       for (const other of own) if (hasStopped || this.#presenceOf(other) === 'gone') this.#clients.delete(other.connection);

@@ -12,11 +12,11 @@ const deletionTimeoutMs = 5_000;
 /**
  * The topics that the last reset has emptied instead of deleting them, because clients use them.
  *
- * A consumer may not have read all deleted records. With OFFSET_OUT_OF_RANGE, it would jump to the end and miss the first records of the
- * next test, or stop. So brokers continue its fetch after the deleted records, as if compaction had removed them.
+ * A consumer may not have read all deleted records. After OFFSET_OUT_OF_RANGE, it would either stop, or jump to the end and miss the next
+ * test's first records. So brokers continue its fetch after the deleted records, as if compaction had removed them.
  */
 export class EmptiedTopics {
-  /** The names that a test may create as if they did not exist, because the options do not declare them. */
+  /** Names of the emptied topics that the options do not declare. A test may create them as if they did not exist. */
   undeclared = new Set<string>();
   /** By topic id and partition. */
   readonly #firstOffsets = new Map<string, bigint[]>();
@@ -24,7 +24,7 @@ export class EmptiedTopics {
   /** The offset at which the current test's records start. */
   readonly firstOffsetOf = (topicId: string, partition: number): bigint => this.#firstOffsets.get(topicId)?.[partition] ?? 0n;
 
-  /** Deletes all records of these topics, also of compacted ones, and forgets other topics. @throws TimeoutError */
+  /** Deletes all records of these topics, even if they are compacted. Forgets all other emptied topics. @throws TimeoutError */
   async empty(cluster: DirectCluster, topics: readonly TopicImage[]): Promise<void> {
     for (const id of this.#firstOffsets.keys()) if (!topics.some((topic) => topic.id === id)) this.#firstOffsets.delete(id);
     await Promise.all(topics.flatMap((topic) => topic.partitions.map((_, index) => this.#emptyPartition(cluster, topic, index))));

@@ -39,7 +39,7 @@ export async function untilMarkersWritten(
   );
 }
 
-/** Also names the brokers that are loading a coordinator, because their transactions are unknown. */
+/** The list also names brokers that are loading a coordinator, because their transactions are unknown. */
 async function listEndingTransactions(cluster: DirectCluster): Promise<string[]> {
   const listOf = async ({ id }: { id: number }) => {
     try {

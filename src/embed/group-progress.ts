@@ -4,15 +4,16 @@ import type { ClientActivity } from './client-activity.ts';
 import type { DirectCluster } from './direct-cluster.ts';
 import { describeAllGroups } from './groups.ts';
 
-/** Why a new record might not reach a group. If that is not certain, the cause may be intended and never end. */
+/** Why a new record might not reach a group. An uncertain obstacle may be intended by the application, and may never go away. */
 interface Obstacle {
   readonly reason: string;
   readonly isCertain: boolean;
 }
 
 /**
- * Checks that a new record would reach a stable group. Most clients start at the latest offset, and look it up only after the rebalance.
- * Their first fetch shows that they have done so. They also look up the offsets of paused partitions, but never fetch those.
+ * Checks that a new record would reach a stable group. Most clients start at the latest offset, and look it up only after the rebalance. A
+ * client's first fetch shows that the lookup is done. Clients also look up the offsets of paused partitions, but never fetch those
+ * partitions.
  */
 export async function findObstacle(cluster: DirectCluster, clients: ClientActivity, group: DescribedGroup): Promise<Obstacle | undefined> {
   // Other protocols, such as that of Kafka Connect, assign no partitions.
@@ -20,7 +21,8 @@ export async function findObstacle(cluster: DirectCluster, clients: ClientActivi
   const assigned = group.members.flatMap(({ partitions }) => partitions!);
   if (assigned.length === 0) return { reason: 'its members have no partitions. Create their topics before they start', isCertain: true };
   const obstacle = group.type === 'share' ? await findUnstartedShare(cluster, group) : await findUnfetched(cluster, clients, group);
-  // A cooperative rebalance is stable between its two rounds. But a custom assignor may leave partitions out.
+  // An unassigned partition may mean that a cooperative rebalance is between its two rounds. This is uncertain, because a custom assignor
+  // may leave partitions out.
   const [unassigned] = otherPartitions(cluster, assigned);
   return obstacle ?? (unassigned && { reason: `${nameOf(unassigned)} is not assigned`, isCertain: false });
 }
@@ -39,7 +41,8 @@ async function findUnfetched(cluster: DirectCluster, clients: ClientActivity, gr
     );
   const unfetched = owned.find(({ fetchers }) => fetchers === 0);
   if (unfetched !== undefined) return { reason: `client ${unfetched.clientId} has not fetched ${unfetched.name} yet`, isCertain: true };
-  // A fetch names only a client id, which members of other groups often share. So all of them must have fetched, unless one has paused.
+  // A fetch names only a client id, which members of other groups often share. So all members with that id must have fetched, unless one
+  // has paused the partition.
   const all = (await describeAllGroups(cluster)).filter(({ type }) => type !== 'share').flatMap(ownersIn);
   const connected = Map.groupBy(
     all.filter(({ groupId, memberId }) => clients.presenceOf(groupId, memberId) !== 'gone'),
@@ -60,7 +63,7 @@ function ownersIn({ groupId, members }: DescribedGroup) {
   );
 }
 
-/** Describes where a group has more than `maxLag` records left. Returns undefined if it has nowhere. */
+/** Describes the partitions in which a group's lag exceeds `maxLag`. Returns undefined if there are none. */
 export async function explainLag(
   cluster: DirectCluster,
   groupId: string,
@@ -68,7 +71,7 @@ export async function explainLag(
   only: string | undefined,
 ): Promise<string | undefined> {
   const { group, offsets } = await describeGroupWithLag(cluster, groupId);
-  // During a rebalance, the members show no partitions. So the topics without a commit are unknown.
+  // Wait until the rebalance ends. Members show no partitions during it, so the topics without a commit are unknown.
   if (only === undefined && group.state !== 'Stable' && group.state !== 'Empty') return `state ${group.state}`;
   const known = offsets.filter(({ topic }) => only === undefined || topic === only);
   if (known.length === 0) return 'no committed offsets';
@@ -77,7 +80,7 @@ export async function explainLag(
     otherPartitions(cluster, known).map((partition) => ({ ...partition, offset: null })),
   );
   const all = [...known, ...others.map((partition) => ({ ...partition, currentOffset: null }))];
-  // Without a commit, or with one from before a reset, the lag counts from the first record that still exists.
+  // If there is no commit, or the commit is from before a reset, count the lag from the log start offset.
   const fromStart = all.filter(({ currentOffset, logStartOffset }) => (currentOffset ?? -1n) < (logStartOffset ?? 0n));
   const recounted = await lagOf(
     cluster,

@@ -32,7 +32,8 @@ async function resetGroup(cluster: DirectCluster, clients: ClientActivity, group
   const { connected = [], lost = [], gone = [] } = Object.groupBy(group.members, presenceOf);
   await removeMembers(cluster, group, gone);
   if (connected.length + lost.length === 0) await deleteGroup(cluster, groupId);
-  // A lost member may come back. But if the next test starts its own consumer, that must not wait for the session timeout.
+  // Keep a lost member, because it may come back. But remove it when the next test starts its own consumer, which must not wait for the
+  // session timeout.
   const removeLost = () =>
     removeMembers(
       cluster,
@@ -40,7 +41,7 @@ async function resetGroup(cluster: DirectCluster, clients: ClientActivity, group
       lost.filter((member) => presenceOf(member) !== 'connected'),
     );
   if (lost.some(({ memberId }) => clients.hasSuccessor(groupId, memberId))) await removeLost();
-  // After a failure, the session timeout still removes them.
+  // Ignore a failed removal, because the session timeout still removes these members.
   else if (lost.length > 0) clients.onNewMember.set(groupId, () => void removeLost().catch(ignoreError));
   return [...connected, ...lost];
 }

@@ -61,7 +61,7 @@ export class KafkaCluster implements AsyncDisposable {
   readonly #parts: ClusterParts;
   readonly #handles: readonly BrokerHandle[];
   readonly #producer: RecordProducer;
-  /** That of the options and of the last reset. Its schemas encode the seed records of new topics. */
+  /** The description from the options and the last reset. Its schemas encode the seed records of new topics. */
   #description: Description;
   #closing: Promise<void> | undefined;
 
@@ -135,7 +135,7 @@ export class KafkaCluster implements AsyncDisposable {
     const { direct, security } = this.#parts;
     if (security === undefined) throw new OptionError('acls', acls, 'the cluster has no ACLs', 'Add security: { acls: [] } to the options');
     const wanted = security.readAcls(acls);
-    // Add first, so that a client does not lose access that it has before and after.
+    // Add the new ACLs before removing the old ones, so that a client never loses access that both sets grant.
     await applySetUp(direct, { acls: wanted });
     await removeOtherAcls(direct, wanted);
     await untilSameMetadata(direct);
@@ -157,7 +157,7 @@ export class KafkaCluster implements AsyncDisposable {
   async createTopics(topics: Topics): Promise<void> {
     const described = readOptions({ topics }, { subjects: this.#description.schemas.map(({ name }) => name) }).topics;
     const { direct, emptied } = this.#parts;
-    // A topic that has only survived the reset because a client uses it counts as missing.
+    // Treat a topic as missing if it has survived the reset only because a client uses it.
     const leftOver = described.filter(({ name }) => emptied.undeclared.delete(name) && direct.image.topics.byName(name) !== undefined);
     const reused = leftOver.filter((topic) => hasShapeOf(direct.image.topics.byName(topic.name)!, topic));
     const replaced = leftOver.filter((topic) => !reused.includes(topic));
@@ -208,9 +208,9 @@ export class KafkaCluster implements AsyncDisposable {
 
   /**
    * Finds the bugs of a service that consumes records. Runs a test without faults, and then once for each fault that a real Kafka may
-   * cause. The test's own assertions decide. The cluster is reset between the runs. See docs/explore.md.
+   * cause. The test's own assertions decide whether a run passes. The cluster is reset between the runs. See docs/explore.md.
    * @experimental
-   * @returns what the test has survived
+   * @returns the faults that the test has survived
    * @throws ExploreError with the story of each bug
    */
   async explore(test: (run: ExploreRun) => unknown, options: ExploreOptions = {}): Promise<Exploration> {
@@ -224,7 +224,7 @@ export class KafkaCluster implements AsyncDisposable {
     ]);
     const description = await extendDescription(declared, { topics: Object.fromEntries(topics) }, this.#handles.length);
     const exploration = await this.createExplorer(options).explore(test, () => this.#resetTo(description));
-    // A test that no fault has reached passes too, but has proved nothing.
+    // Warn if no fault has reached the test. Such a test passes, but proves nothing.
     if (options.onProgress === undefined && exploration.survived.length === 0) warn(undefined, exploration.summary);
     return exploration;
   }

@@ -17,7 +17,7 @@ export class OptionError extends Error {
   }
 }
 
-/** Shows no content of objects, because it may be large or contain a password. */
+/** Describes a value for an error message. Omits the content of objects, because it may be large or contain a password. */
 function describeValue(value: unknown): string {
   if (typeof value === 'string') return JSON.stringify(value);
   if (typeof value === 'function') return '() => …';

@@ -47,7 +47,7 @@ const partitionBytes = 1024 * 1024;
  */
 export async function readRecords(cluster: DirectCluster, topic: string, options: RecordsOptions, run?: RunControl): Promise<ReadRecord[]> {
   const { n, until, isolation = 'read_committed', from = 'start' } = options;
-  // The application may be about to create the topic with its first record.
+  // Wait for the topic, because the application may be about to create it with its first record.
   const exists = () => (cluster.image.topics.byName(topic) ? { found: true } : `topic ${topic} does not exist`);
   const waits = n !== undefined || until !== undefined;
   if (waits && typeof exists() === 'string') await waitUntil(cluster.clock, `the records of topic ${topic}`, exists, options, run);

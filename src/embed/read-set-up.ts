@@ -16,13 +16,13 @@ import type { ClusterOptions } from './options.ts';
 
 /** The initial state of a cluster, to which a reset returns. */
 export interface SetUp {
-  /** Has only the users and ACLs that the brokers check. */
+  /** Contains users and ACLs only if the brokers enforce them. */
   readonly description: Description;
   /** The options, with the settings, users and ACLs of `init`. */
   readonly options: ClusterOptions;
 }
 
-/** Combines the options `init`, `topics`, `schemas`, `config` and `security`. The others win over `init`. @throws OptionError */
+/** Combines the options `init`, `topics`, `schemas`, `config` and `security`. The last four override `init`. @throws OptionError */
 export async function readSetUp(options: ClusterOptions, brokers: number): Promise<SetUp> {
   const { init, topics, schemas, config, security } = options;
   const context = { brokers, subjects: Object.keys(schemas ?? {}) };
@@ -74,7 +74,7 @@ function contextOf(context: Partial<ReadContext>): ReadContext {
   return { disk: new NodeDisk(), environment: process.env, ...context };
 }
 
-/** Converts an InitError, so that users need to know only one class. Returns other errors unchanged. */
+/** Converts an InitError to an OptionError, so that users need to know only one class. Returns other errors unchanged. */
 export function toOptionError(error: unknown): unknown {
   return error instanceof InitError ? new OptionError(error.message) : error;
 }

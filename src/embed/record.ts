@@ -26,7 +26,10 @@ export interface ReadRecord {
 export type ProduceRecord =
   | string
   | {
-      /** A string or bytes are written unchanged, and null is a tombstone. Other values are JSON, which the topic's schema encodes if it has one. */
+      /**
+       * A string or bytes are written unchanged, and null is a tombstone. Other values are written as JSON, or encoded with the topic's
+       * schema if it has one.
+       */
       readonly value: string | Uint8Array | null | object | number | bigint | boolean;
       readonly key?: string | Uint8Array | null;
       readonly headers?: Readonly<Record<string, string | Uint8Array | null>>;

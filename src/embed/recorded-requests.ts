@@ -58,7 +58,7 @@ export class RequestRecorder {
   ): void {
     const faults = activeFaults.map(({ kind }) => kind);
     this.#requests.push({
-      // Only the requests of clients are recorded, and clients do not know the private APIs.
+      // The cast is safe: only the requests of clients are recorded, and clients do not know the private APIs.
       api: api.name as ApiName,
       version: apiVersion,
       clientId,

@@ -11,10 +11,10 @@ import { describePendingWaits } from './wait-until.ts';
 
 /** Maximum number of lines of each kind, and of items in a line. */
 const maxItems = 6;
-/** A test that has stopped brokers must not wait long for its report. */
+/** Timeout for describing the groups, so that a test that has stopped brokers does not wait long for its report. */
 const groupsTimeoutMs = 1_000;
 
-/** Describes a cluster in a few lines, for {@link KafkaCluster.report}. It says what it cannot find out, and never fails. */
+/** Describes a cluster in a few lines, for {@link KafkaCluster.report}. Never fails: if information is unavailable, the report says so. */
 export async function reportState(cluster: DirectCluster, brokers: readonly EmbeddedBroker[], clients: ClientActivity): Promise<string> {
   const topics = cluster.reachableBrokers.length === 0 ? [] : cluster.image.topics.all().filter(({ name }) => !isInternalTopic(name));
   const sections = [

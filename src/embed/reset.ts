@@ -108,7 +108,7 @@ export async function resetState({ direct: cluster, brokers, clients, emptied }:
   clients.reset(deleted);
 }
 
-/** The brokers refuse to delete the topic of the schema registry while it has this mark. @returns the topics that had it */
+/** Removes the mark that makes brokers refuse to delete the schema registry's topic. @returns the topics that had the mark */
 async function allowDeletion(cluster: DirectCluster): Promise<string[]> {
   await untilSameMetadata(cluster);
   const { topics, configs } = cluster.image;
@@ -130,7 +130,7 @@ async function removeDynamicConfigs(cluster: DirectCluster, brokers: readonly Em
   const resources = ['', ...brokers.map(({ id }) => String(id))].flatMap((resourceName) => {
     const stored = configs.of('broker', resourceName);
     const wanted = new Map<string, string | null>([...stored.keys()].map((name) => [name, null]));
-    // This option applies only through the stored value.
+    // Restore the configured min.insync.replicas, because it takes effect only as a stored cluster-wide config.
     if (resourceName === '') wanted.set('min.insync.replicas', brokers[0]!.properties.get('min.insync.replicas') ?? null);
     const entries = [...wanted]
       .filter(([name, value]) => value !== (stored.get(name) ?? null))

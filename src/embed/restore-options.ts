@@ -13,7 +13,7 @@ export interface RestoreOptions {
   readonly key?: string | Uint8Array;
 }
 
-/** Never shows the value, because it may be a secret. */
+/** Creates a rule whose error never shows the value, because the value may be a secret. */
 function secret(expected: string, accepts: (value: unknown) => boolean): Rule {
   return (value, name) => {
     if (!accepts(value)) throw new OptionError(`${name}: must be ${expected}.`);

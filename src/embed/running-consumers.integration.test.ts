@@ -52,7 +52,7 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
     );
   const valuesOf = async (topic: string) => (await cluster.records(topic)).map(({ value }) => value);
 
-  test('after the wait for a group, the next record reaches it, also if another group with the same client id reads the topic', async () => {
+  test('after waitFor.group, the group gets the next record, even if another group with the same client id reads the topic', async () => {
     cluster.inject({ api: 'ListOffsets', delayMs: 100 });
     const groups = { billing: await consume('billing', 'orders'), shipping: await consume('shipping', 'orders') };
 
@@ -64,7 +64,7 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
     }
   });
 
-  test('the wait for the lag includes the partitions in which a stopped group has never committed', async () => {
+  test('waitFor.lag includes the partitions in which a stopped group has never committed', async () => {
     const { consumer } = await consume('billing', 'orders');
     await cluster.produce('orders', { value: 'a', partition: 0 });
     await cluster.waitFor.lag('billing', 0);
@@ -76,7 +76,7 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
     await expect(cluster.waitFor.group('bill', 'stable', { timeout: 1 })).rejects.toThrow('group bill does not exist, only billing');
   });
 
-  test('a reset keeps the member, the id and the offsets of a topic in use, and other topics start at 0', async () => {
+  test('a reset keeps a running member and the id and offsets of its topic, and other topics start at offset 0', async () => {
     const { seen } = await consume('billing', 'bills');
     const before = [await cluster.waitFor.group('billing', 'stable'), (await get('topics/bills'))['id']];
     for (const topic of ['bills', 'orders']) await cluster.produce(topic, { value: 'old', partition: 0 });
@@ -171,7 +171,7 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
   });
 });
 
-test('the wait for a group ends although a member has paused partitions, and it gets their next records when it resumes', async () => {
+test('waitFor.group resolves although a member has paused partitions, and the member gets their next records on resume', async () => {
   await using cluster = await startCluster({ brokers: 3, topics: { orders: 3, committed: 1, changelog: 3 } });
   const kafka = new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING });
   const [admin, consumer] = [kafka.admin(), kafka.consumer({ groupId: 'billing' })];
@@ -276,7 +276,7 @@ test('a reset keeps a member whose client has replaced its connection', async ()
   expect(await cluster.report()).toContain('1 member');
 });
 
-test('after a restart of the broker, the wait for a group needs a new fetch', async () => {
+test('after a broker restart, waitFor.group waits for a new fetch', async () => {
   await using cluster = await startCluster({ topics: ['orders'] });
   using client = connect(cluster);
   const join = { groupId: 'billing', ...joining, rebalanceTimeoutMs: 1000, topicPartitions: [] };

@@ -1,12 +1,12 @@
 import { blockingRunner, type SchemaAccess } from '#client';
 import type { DirectCluster } from './direct-cluster.ts';
 
-/** Gives the helper methods the schemas of a reachable broker. Without schemas, they load no code for them. */
+/** Gives the helper methods access to the schemas of a reachable broker. If there are no schemas, no schema code is loaded. */
 export function schemaAccessOf(cluster: DirectCluster): SchemaAccess {
   const schemas = () => cluster.anyReachableBroker().broker!.schemas;
   return {
     clock: cluster.clock,
-    // The broker that has just created the topic of the registry may be ahead of the others.
+    // Ask all brokers, because the broker that has just created the registry's topic may be ahead of the others.
     hasRegistry: () => cluster.reachableBrokers.some(({ broker }) => broker!.schemas.mayHaveSchemas()),
     codecs: () => schemas().codecs(),
     contextOf: (topic) => schemas().contextOf(topic),

@@ -73,7 +73,7 @@ export function restoreBroker(directory: string, { id, disk, path }: DataDirecto
   copyDirectory(new NodeDisk(), `${directory}/${id}`, disk, path);
 }
 
-/** Copies a data directory without its lock. @throws OptionError if the target disk would merge two partitions */
+/** Copies a data directory without its lock. @throws OptionError if two partition names collide on a case-insensitive target disk */
 export function copyDirectory(from: Disk, source: string, to: Disk, target: string): void {
   to.makeDirectory(target);
   for (const name of from.list(source)) {

@@ -174,7 +174,7 @@ test('startCluster reports the last state after a timeout, and the abort reason 
   await expect(startCluster({ signal: AbortSignal.abort(new Error('the tests are over')) })).rejects.toThrow('the tests are over');
 });
 
-test('a cluster starts with harmless settings of Apache Kafka in its options and its init file, and honours False', async () => {
+test('a cluster accepts harmless Apache Kafka settings in its options and init file, and parses the value False as false', async () => {
   const config = { 'queued.max.requests': 100, 'controlled.shutdown.enable': false, 'delete.topic.enable': 'False' };
   await using cluster = await startCluster({ topics: ['orders'], config, init: { config: { 'metrics.num.samples': 3 } } });
 
@@ -214,7 +214,7 @@ test('every method of a closed cluster fails at once, except close', async () =>
   expect(broker.state).toBe('killed');
 });
 
-test('closing a cluster ends the calls in progress, and a reset among them starts no broker', async () => {
+test('closing a cluster ends the calls in progress, and an interrupted reset starts no broker', async () => {
   const cluster = await startCluster({ topics: ['orders'] });
   const broker = cluster.broker(1);
   await broker.kill();

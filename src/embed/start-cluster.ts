@@ -102,7 +102,7 @@ async function startBrokers(
 ): Promise<void> {
   const { timeout = defaultTimeoutMs, logger, signal } = options;
   const remainingMs = () => Math.max(1, startedAt + timeout - direct.clock.monotonic());
-  // Clients can know a fixed port before the cluster is ready.
+  // With a fixed port, hold back clients until the cluster is ready, because they can know the port in advance.
   await Promise.all(brokers.map((broker) => broker.start({ awaitsInit: Boolean(options.port) })));
   await untilUnfenced(direct, brokers, remainingMs(), signal);
   for (const note of description.notes) warn(logger, note);

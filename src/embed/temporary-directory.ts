@@ -7,7 +7,7 @@ const removeWhenInputEnds = `process.stdin.resume().on('close', () =>
   process.getBuiltinModule('node:fs').rmSync(process.env.KAFKA_LITE_REMOVE, { recursive: true, force: true, maxRetries: 10 }))`;
 
 /**
- * The directory of `storage: 'disk'`. A child process removes it if this process ends first. Signal handlers are no alternative: they would
+ * The directory of `storage: 'disk'`. A child process removes it if this process ends first. Signal handlers would not do: they would
  * change how the user's process ends, and test runners kill their workers.
  */
 export class TemporaryDirectory {

@@ -3,7 +3,7 @@ import type { DirectCluster } from './direct-cluster.ts';
 import { readOptions } from './read-set-up.ts';
 import { replaceTopics } from './topics.ts';
 
-test('replaceTopics creates a topic again if the request to delete it arrived later', async () => {
+test('replaceTopics creates a topic again if DeleteTopics arrives after CreateTopics', async () => {
   const requests: string[] = [];
   const send = async (_: unknown, { name: api }: { name: string }, { topics }: { topics: readonly { name: string }[] }) => {
     requests.push(`${api} ${topics.map(({ name }) => name)}`);

@@ -4,12 +4,12 @@ import { type ClusterOptions, clusterOptionRules } from './options.ts';
 import { startCluster } from './start-cluster.ts';
 
 export interface UseClusterOptions extends ClusterOptions {
-  /** True to reset the cluster before each test, unless another one is running. Default true. */
+  /** True to reset the cluster before each test, unless another test is still running. Default true. */
   readonly reset?: boolean;
 }
 
 interface StartingTest {
-  /** Whether the test is still in progress. Hooks after a test are no substitute, because they miss tests that skip themselves. */
+  /** Whether the test is still in progress. An afterEach hook cannot track this, because it misses tests that skip themselves. */
   isRunning(): boolean;
   /** Arranges that the result of `report` is shown if the test fails. */
   explainFailure(report: () => Promise<string>): void;
@@ -38,7 +38,7 @@ export function useClusterWith(hooks: TestHooks, given: UseClusterOptions): Kafk
   hooks.beforeEach(async (test) => {
     const current = cluster;
     if (current === undefined) return;
-    // A reset would take the records of concurrent tests, and of the test that has started a subtest.
+    // Do not reset while a test is running. A reset would delete the records of concurrent tests, or of a subtest's parent.
     const running = tests.filter((other) => other.isRunning());
     if (reset && tests.length > 0 && running.length === 0) lastReset = current.reset();
     tests = [...running, test];

@@ -43,7 +43,8 @@ export default globalSetup();
 
 /** Starts one cluster for a test file before the first test, resets it between tests, and closes it after the last. */
 export function useCluster(options: UseClusterOptions = {}): KafkaCluster {
-  // Vitest fixes the timeout of a test before it runs, and its default of 5 s is for one run. Each run of explore has its own limits.
+  // Raise the timeout for files that call explore, because Vitest fixes it before a test runs. Its default of 5 s suits only one run. Each
+  // run of explore has its own limits.
   const { testPath } = expect.getState();
   if (testPath !== undefined && new NodeDisk().readFile(testPath).includes('.explore(')) vi.setConfig({ testTimeout: exploreTimeoutMs });
   return useClusterWith({ beforeAll, beforeEach: beforeEachTest, afterAll }, options);
@@ -60,7 +61,7 @@ const beforeEachTest: TestHooks['beforeEach'] = (action) => {
       explainFailure: (report) =>
         onTestFailed(async () => {
           const error = task.result?.errors?.at(-1);
-          // The story of explore is about an earlier run than the state of the cluster.
+          // Add no report to an error of explore. Its story is about an earlier run, not about the current state of the cluster.
           if (error !== undefined && !error.message.includes('KAFKA_FAULT')) error.message += `\n\n${await report()}\n`;
         }),
     });

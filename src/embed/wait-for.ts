@@ -87,7 +87,7 @@ export class WaitFor {
     });
   }
 
-  /** Frameworks such as NestJS change the group id that an application has chosen. */
+  /** Adds the existing groups to a GROUP_ID_NOT_FOUND error, because frameworks such as NestJS change the application's group id. */
   readonly #addOtherGroups = async (error: unknown): Promise<never> => {
     if (!(error instanceof KafkaError) || error.errorName !== 'GROUP_ID_NOT_FOUND') throw error;
     const others = (await listReachableGroups(this.#cluster)).map(({ groupId }) => groupId);

@@ -78,7 +78,7 @@ export async function waitUntil<T>(
   }
 }
 
-/** Like {@link waitUntil}, but an error of a broker counts as a state. The broker may not be ready yet. */
+/** Like {@link waitUntil}, but keeps polling after an error of a broker, because the broker may not be ready yet. */
 export function retryUntil<T>(clock: Clock, what: string, check: Check<T>, options?: WaitOptions, run?: RunControl): Promise<T> {
   const checkOrExplain = async () => {
     try {
@@ -91,7 +91,7 @@ export function retryUntil<T>(clock: Clock, what: string, check: Check<T>, optio
   return waitUntil(clock, what, checkOrExplain, options, run);
 }
 
-/** What a cluster's waits are for, with their last states. The timeout of a test runner usually comes before their own. */
+/** Describes the pending waits of a cluster, with their last states. A test runner usually times out before the waits do. */
 export function describePendingWaits(clock: Clock): string[] {
   return Array.from(pendingWaits.get(clock) ?? [], ({ text }) => text);
 }

@@ -28,13 +28,13 @@ export interface ClusterAccess {
   /** Sends requests with the rights of the client, as long as its login is valid. */
   readonly cluster: Cluster;
   /**
-   * The cluster for work that the client shares with others, such as a batch with records of several clients. It has the rights of the broker,
-   * so its user must authorize each client for each batch. In a gateway, only clients with the same login share it.
+   * The cluster for work that the client shares with others, such as a batch with records of several clients. It has the rights of the
+   * broker, so the caller must authorize each client for each batch. In a gateway, only clients with the same login share it.
    */
   readonly sharedCluster: Cluster;
   /**
-   * Whether the session with the cluster is active: that of a broker with the controller, or that of a login in a gateway. Without it, the
-   * latest records may be unknown. Streams then end, so that their clients connect again.
+   * Whether the session with the cluster is active. In a broker, this is its session with the controller. In a gateway, it is the session
+   * of the login. Without a session, the latest records may be unknown, so streams end and their clients reconnect.
    */
   hasSession(): boolean;
 }
@@ -54,12 +54,18 @@ export interface BrokerInfo {
   readonly schemaContexts?: {
     /** The context of the schemas of a topic. */
     contextOf(topic: string): string;
-    /** Sets it with the rights of the broker, unless the topic has one or does not exist. @returns whether it did */
+    /**
+     * Stores the topic's context with the rights of the broker, unless the topic has a context or does not exist. @returns whether it was
+     * stored
+     */
     storeContext(topic: string, context: string): Promise<boolean>;
   };
   /** Authorizes the actions of a client that do not go through its own {@link Cluster}. */
   rightsOf(client: CallerIdentity): ClientRights;
-  /** Whether a listener would let clients bypass the logins of the cluster. It then serves only health checks. Default: no listener would. */
+  /**
+   * Whether a listener would let clients bypass the logins of the cluster. Such a listener serves only health checks. Default: false for
+   * all listeners.
+   */
   readonly isOnlyForBrokers?: (listenerName: string) => boolean;
   /**
    * The advertised address of a broker.
@@ -96,7 +102,7 @@ export interface BrokerInfo {
 export interface ClientRights {
   /** @throws KafkaError if the client is not authorized */
   authorize(operation: AclOperation, resource: Resource): void;
-  /** For results that only filter a list. The audit log does not contain these denials. */
+  /** Checks a permission that only filters a list. The audit log does not contain these denials. */
   mayAsFilter(operation: AclOperation, resource: Resource): boolean;
 }
 
@@ -126,7 +132,7 @@ export interface ReplicaStatus {
   readonly corrupt: readonly number[];
 }
 
-/** The metadata of a cluster, and what a broker knows in addition. */
+/** The metadata of a cluster, plus the local state of a broker. */
 export interface ClusterView {
   readonly cluster: Cluster;
   /** Undefined in a gateway. */

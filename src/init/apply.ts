@@ -25,15 +25,15 @@ import { InitError } from './source.ts';
 interface ApplyOptions extends DeclaredAccessOptions {
   /** Returns the registry whose ids the records of the cluster use. Only called if the description has schemas. */
   registry(): Promise<SchemaRegistry>;
-  /** Receives each difference between the description and the cluster that remains. */
+  /** Called for each remaining difference between the description and the cluster. */
   warn(message: string): void;
-  /** The topics whose records the reset of a test cluster has deleted. They get their seed records again. */
+  /** The topics that were emptied by the reset of a test cluster. They get their seed records again. */
   readonly emptied?: ReadonlySet<string> | undefined;
 }
 
 /**
- * Creates what a cluster lacks of a description, except for `config`, which brokers read when they start. Deletes nothing. Users and ACLs
- * that were removed stay removed. Safe to repeat, and to run on several brokers at the same time.
+ * Creates everything in a description that the cluster lacks, except for `config`, which brokers read when they start. Deletes nothing.
+ * Users and ACLs that were removed stay removed. Safe to repeat, and to run on several brokers at the same time.
  * @throws InitError if the cluster rejects a topic, a schema or a record; KafkaError, NetworkError
  */
 export async function applyDescription(cluster: Cluster, description: Description, options: ApplyOptions): Promise<void> {

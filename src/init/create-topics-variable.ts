@@ -6,8 +6,9 @@ import { InitError } from './source.ts';
 const variable = 'KAFKA_CREATE_TOPICS';
 
 /**
- * Reads KAFKA_CREATE_TOPICS of the image wurstmeister/kafka: `name:partitions:replicas[:cleanup.policy]`, separated by commas or by one of
- * the characters in KAFKA_CREATE_TOPICS_SEPARATOR. A mistake does not stop that image, so here it causes only a warning.
+ * Reads KAFKA_CREATE_TOPICS as the Docker image wurstmeister/kafka does: `name:partitions:replicas[:cleanup.policy]`, separated by commas
+ * or by one of the characters in KAFKA_CREATE_TOPICS_SEPARATOR. A mistake causes only a warning, because it does not stop that image
+ * either.
  */
 export function readCreateTopicsVariable(context: ReadContext): Description {
   const { [variable]: text = '', KAFKA_CREATE_TOPICS_SEPARATOR: given } = context.environment;

@@ -44,9 +44,12 @@ export interface TopicOptions {
 export type SeedRecord =
   | string
   | {
-      /** Text, bytes, or null for a tombstone. Other values are written as JSON. A schema of the topic encodes all but bytes and null. */
+      /**
+       * Text, bytes, or null for a tombstone. Other values are written as JSON. If the topic has a schema, it encodes every value except
+       * bytes and null.
+       */
       readonly value: unknown;
-      /** Other values than text and bytes need a schema for the keys of the topic. */
+      /** A key that is neither text nor bytes needs a key schema for the topic. */
       readonly key?: Bytes | object | number | bigint;
       readonly headers?: Readonly<Record<string, Bytes>> | readonly (readonly [string, Bytes])[];
       /** The partition. Default: chosen by the hash of the key, as in Kafka's producers, or round-robin without a key. */
@@ -125,7 +128,7 @@ export interface DescribedRecord extends RecordInput {
   readonly key: Buffer | null;
   readonly value: Buffer | null;
   readonly partition: number | undefined;
-  /** The parts that the schemas of the topic must still encode. */
+  /** The key and value as JSON, if the schemas of the topic must still encode them. */
   readonly json?: { readonly key?: GivenJson | undefined; readonly value?: GivenJson | undefined; readonly place: Place };
 }
 
@@ -138,7 +141,7 @@ export interface DescribedSubject {
 
 export interface DescribedSchema extends LocalSchema {
   readonly place: Place;
-  /** False if the schema was an object, so that the user has never seen the lines of its text. */
+  /** False if the schema was given as an object. Line numbers in its text would then mean nothing to the user. */
   readonly hasPositions: boolean;
 }
 

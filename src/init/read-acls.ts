@@ -21,7 +21,7 @@ const anonymousUser = 'ANONYMOUS';
 
 export interface KnownUsers {
   readonly names: readonly string[];
-  /** Receives a warning for a name that looks misspelled. If undefined, `names` is complete, and other names are mistakes. */
+  /** Collects warnings about names that look misspelled. If undefined, `names` lists all users, and any other name is a mistake. */
   readonly notes: string[] | undefined;
 }
 
@@ -52,7 +52,7 @@ export function readAcl(acl: AclOptions, place: Place, users: KnownUsers): Acl[]
   return names.flatMap((name) => allowed.map((rule) => ({ ...rule, principal: toUserPrincipal(name), host })));
 }
 
-/** Finds misspelled names. `User:carol` is not checked. */
+/** Reports misspelled user names. A name with a prefix, such as `User:carol`, is not checked. */
 function checkUser(name: string, place: Place, { names, notes }: KnownUsers): void {
   if (name === '*' || name === anonymousUser || name.startsWith('User:') || names.includes(name)) return;
   const [similar] = findSimilarNames(name, names);

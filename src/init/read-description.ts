@@ -91,7 +91,7 @@ function readTopic(name: string, given: number | TopicOptions | null, place: Pla
   const [partitions, replicationFactor] = [options.partitions, options.replicationFactor].map((count) => count && Number(count));
   const problem = explainInvalidTopicName(name);
   if (problem !== undefined) place.report(undefined, `${JSON.stringify(name)} is not a valid topic name: ${problem}`, undefined, 'key');
-  // With more partitions, groups would lose their offsets. As a new topic, it would not be compacted.
+  // Reject internal topics. Adding partitions would make groups lose their offsets, and a topic created here would not be compacted.
   if (isInternalTopic(name)) place.report(undefined, 'the brokers create this internal topic themselves', 'Remove it', 'key');
   if (replicationFactor !== undefined && brokers !== undefined && replicationFactor > brokers)
     place
@@ -152,7 +152,8 @@ function readUser(
   if (Object.keys(given).length !== 1 && !Object.values<unknown>(given).includes(undefined))
     return place.report(undefined, 'needs either password or passwordEnv', 'Example: { passwordEnv: ALICE_PASSWORD }');
   const { passwordEnv } = given;
-  // Everyone who can read the file would know this password, and later starts would keep it.
+  // Reject a password that looks like a variable. It would be used literally, so every reader of the file would know it, and later starts
+  // would keep it.
   const variable = /^\$\{(\w+).*\}$/.exec(given.password ?? '')?.[1];
   if (variable !== undefined && place.source.file !== undefined)
     return place.report(undefined, 'variables are not replaced', `Write { passwordEnv: ${variable} }`);

@@ -157,6 +157,9 @@ test.each([
   await expect(read(content)).rejects.toThrow(message);
 });
 
-test.each(['/dev/stdin', '/dev/fd/63'])('the pipe %s is refused, because the brokers of up could not read it again', async (file) => {
+test.each([
+  '/dev/stdin',
+  '/dev/fd/63',
+])('the pipe %s is refused as an init file, because the brokers that `up` starts could not read it again', async (file) => {
   await expect(readInitFile(file, { disk: memoryDisk(), environment: {} })).rejects.toThrow('cannot be a pipe');
 });

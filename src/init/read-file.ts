@@ -11,7 +11,7 @@ const jsonNumber = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/;
 
 /** Reads and validates an init file. JSON needs no parser of its own, because it is valid YAML. @throws InitError with all mistakes */
 export async function readInitFile(file: string, context: ReadContext): Promise<Description> {
-  // The second reader of a pipe would get an empty description.
+  // Reject a pipe, because its second reader would get an empty description.
   if (namesPipe(file))
     throw new InitError([`${file}: the init file cannot be a pipe, because each start of a broker reads it again. Save it in a file.`]);
   let text: string;
@@ -47,7 +47,7 @@ function prepare({ visit }: Yaml, document: Document): { offset: number; problem
       const { value, source = '' } = node;
       if (typeof value !== 'number' || String(value) === source) return;
       if (jsonNumber.test(source)) node.value = new ExactNumber(source);
-      // A zip code or a phone number would lose its start, and .inf would become null.
+      // Reject numbers that YAML would change: a zip code or phone number would lose its leading 0 or +, and .inf would become null.
       else if (!Number.isFinite(value) || /^(\+|-?0)\d+$/.test(source))
         errors.push({ offset: node.range![0], problem: 'YAML would change this number. Put it in quotes, or write it as in JSON' });
     },
@@ -58,7 +58,7 @@ function prepare({ visit }: Yaml, document: Document): { offset: number; problem
   return errors.sort((a, b) => a.offset - b.offset);
 }
 
-/** Replacements for the messages of the library that name no fix. */
+/** Replacements for those messages of the YAML library that suggest no fix. */
 const explanations: Partial<Record<Document['errors'][number]['code'], string>> = {
   BAD_ALIAS: 'a value cannot start with * or &. Put it in quotes',
   DUPLICATE_KEY: 'this key occurs twice. Remove one of them',

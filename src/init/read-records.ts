@@ -13,7 +13,7 @@ interface RecordRules extends Pick<DescribedTopic, 'partitions' | 'configs'> {
 export function readRecords(records: TopicOptions['records'], place: Place, topic: RecordRules, disk: Disk): DescribedRecord[] {
   if (typeof records === 'string') return readRecordFile(records, place, topic, disk);
   return (records ?? []).flatMap((record, index) => {
-    // Another check has reported what is undefined.
+    // Skip undefined parts, because another check has already reported them.
     if (record === undefined || (typeof record === 'object' && !('value' in record) && Object.values(record).includes(undefined)))
       return [];
     const key = typeof record === 'string' ? undefined : record.key;
@@ -67,7 +67,7 @@ function parseRecord(toJson: () => string, place: Place, { partitions, configs, 
       return place.report(undefined, 'a record of a compacted topic needs a key', 'Add key');
     const lacking = (['key', 'value'] as const).find((part) => json?.[part] !== undefined && !hasSchema[part]);
     if (lacking !== undefined) return place.report(undefined, `the ${lacking} was decoded with a schema`, 'Add this schema to schemas');
-    // An exported record has its original bytes, unless it names the schema that has decoded them.
+    // An exported record is written with its original bytes, unless it names the schema that decoded them.
     const [givenKey, givenValue] = [json?.key, json?.value].map((given) =>
       sourceOffset === undefined || given?.schema ? given : undefined,
     );

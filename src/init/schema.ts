@@ -241,12 +241,12 @@ function hasTypeAndSize({ type, minimum = -Infinity, maximum = Infinity, minLeng
 function typeOf(value: unknown): string {
   if (typeof value === 'number' || typeof value === 'bigint' || value instanceof ExactNumber)
     return Number.isInteger(Number(value)) ? 'integer' : 'number';
-  // These have no keys, so they would pass as an empty object.
+  // Reject these types explicitly. They have no keys, so they would pass as an empty object.
   if (['Map', 'Set', 'Promise'].includes(builtInTypeOf(value))) return builtInTypeOf(value);
   return value === null ? 'null' : Array.isArray(value) ? 'array' : typeof value;
 }
 
-/** The words of other tools for our keys. */
+/** The names that other tools use for our keys. */
 const synonyms: ReadonlyMap<string, readonly string[]> = new Map([
   ['replicas', ['replicationFactor']],
   ['settings', ['config']],

@@ -17,14 +17,14 @@ import { KafkaError } from '#protocol';
 import type { DescribedRecord, DescribedTopic } from './description.ts';
 import { InitError } from './source.ts';
 
-/** How long a broker waits for another one that writes the same records. */
+/** How long a broker waits for another broker that is writing the same seed records. */
 const maxSeedingMs = 300_000;
 
 /**
- * Writes the seed records of a topic exactly once. The log itself is the progress: seed record n of a partition belongs at offset n, and
- * each batch is a conditional append at that offset. So several brokers may seed at the same time, and any of them can continue after a
+ * Writes the seed records of a topic exactly once. The log itself tracks the progress: seed record n of a partition belongs at offset n,
+ * and each batch is a conditional append at that offset. So several brokers may seed at the same time, and any of them can continue after a
  * crash. Retention does not lower the log end offset, so deleted records do not return.
- * @param isEmptied true to append them again at any offset, because the reset of a test cluster has deleted them
+ * @param isEmptied true to append the seed records again at any offset, because the reset of a test cluster has deleted them
  * @returns false if the topic has other records, so that the seed records cannot be written
  * @throws InitError, KafkaError, NetworkError
  */
@@ -35,7 +35,7 @@ export async function seedTopic(cluster: Cluster, { name, records, place }: Desc
     const topic = await lookUpTopic(cluster, name);
     if (topic === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`);
     const ends = isEmptied ? topic.partitions.map(() => 0) : await readOffsets(cluster, topic, latestTimestamp);
-    // Compare the totals, because keys belong to other partitions after the topic has got more of them.
+    // Compare the totals of all partitions, because keys map to different partitions once partitions have been added.
     if (ends.reduce((sum, end) => sum + end) >= records.length) return true;
     const count = topic.partitions.length;
     const byPartition = Map.groupBy(

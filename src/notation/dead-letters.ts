@@ -8,7 +8,7 @@ export interface DeadLetterOrigin {
   readonly topic: string;
   /** Undefined if the headers do not name it. */
   readonly partition: number | undefined;
-  /** Set only for share groups. Their dead letters may lack the key and value, which are then still at this offset. */
+  /** Set only for share groups. Their dead letters may lack the key and value, which can then be read at this offset. */
   readonly offset: bigint | undefined;
   /** Set only for share groups. */
   readonly group: string | undefined;

@@ -60,12 +60,12 @@ function createCounter(characters: string, count: number): (text: string) => boo
   };
 }
 
-/** `JSON.parse` needs 0.1 s and 35 MB for this many values. A text of up to 1 MiB cannot have more. */
+/** Maximum number of values in a text. `JSON.parse` needs 0.1 s and 35 MB for this many. A text of up to 1 MiB cannot exceed it. */
 const maxParsedValues = 2 ** 19;
 const hasManySeparators = createCounter(',{[', maxParsedValues);
 /** A new key of an object takes four times as long to parse as another value. */
 const hasManyKeys = createCounter(':', maxParsedValues / 4);
-/** An unclosed bracket needs only one byte, and takes longer than any value. */
+/** Maximum nesting depth. An unclosed bracket needs only one byte, and takes longer to parse than any value. */
 const maxParsedDepth = 10_000;
 
 /**
@@ -77,7 +77,7 @@ export function hasTooManyValues(text: string): boolean {
   return isNestedDeeper(text, maxParsedDepth);
 }
 
-/** A record of 1 MiB cannot have more control characters. */
+/** Maximum number of control characters in a text. A record of 1 MiB cannot exceed it. */
 const maxEscapes = 2 ** 20;
 const hasManyControlCharacters = createCounter('\\0-\\x1f', maxEscapes);
 

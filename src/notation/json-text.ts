@@ -29,7 +29,10 @@ export function findJsonError(text: string): string | undefined {
   }
 }
 
-/** Finds the parts of valid JSON. A regular expression for whole strings would fail for one with millions of escapes. */
+/**
+ * Splits valid JSON into tokens. Does not match whole strings with a regular expression, which would fail for a string with millions of
+ * escapes.
+ */
 function* tokensOf(text: string): Generator<string, void, undefined> {
   const start = new RegExp(tokenStart);
   for (let found = start.exec(text); found !== null; found = start.exec(text)) {

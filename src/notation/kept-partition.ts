@@ -6,8 +6,9 @@ interface KeyedRecord {
 }
 
 /**
- * The partition of a record that is resent or corrected. With the same topic and key, even a null key, the copy stays with the original.
- * Hashing the key again could separate them: clients use different hashes, and topics grow. A dead letter also belongs to its origin.
+ * Chooses the partition of a record that is resent or corrected. If topic and key are the same, even a null key, the copy goes to the
+ * partition of the original. Hashing the key again could choose another partition, because clients use different hashes, and topics grow. A
+ * dead letter returns to the partition that it came from.
  * @param partitions the number of partitions in the topic of the copy, if it is known
  * @returns undefined if the copy is partitioned like a new record
  */

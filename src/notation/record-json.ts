@@ -32,7 +32,7 @@ interface StoredRecord<Bytes> {
   readonly headers: readonly { readonly key: string; readonly value: Bytes | null }[];
 }
 
-/** The fields `keySchema` and `valueSchema`. They say that the key or value is JSON that this schema has decoded. */
+/** The fields `keySchema` and `valueSchema`. They name the schema that was used to decode the key or value to JSON. */
 export interface SchemaName {
   /** Either the id in the prefix of the bytes, or the GUID in a header of the record. */
   readonly id?: number | undefined;
@@ -58,7 +58,7 @@ export interface GivenJson {
   readonly schema?: SchemaName | undefined;
 }
 
-/** The parts whose JSON a parser keeps. It also keeps that of parts that name a schema. */
+/** Whether the parser keeps the JSON text of the key and of the value. It always keeps the text of a part that names a schema. */
 export type GivenParts = Readonly<Record<'key' | 'value', boolean>>;
 
 /** A record to write, with its source topic, partition and offset if the input contains them. */
@@ -138,13 +138,13 @@ export class RecordJson<Bytes extends Uint8Array> {
   #embedJson(value: Bytes, text: string): string | undefined {
     if (!'{['.includes(text[skipSpace(text, 0)] ?? ' ') || hasTooManyValues(text)) return undefined;
     try {
-      // `{"base64":...}` would be decoded when the record is written again.
+      // Use base64 for a value that itself looks like `{"base64":...}`. Otherwise, it would be decoded when the record is written again.
       if (isBase64Form(JSON.parse(text))) return this.#base64AsJson(value);
     } catch {
       return undefined;
     }
     if (isNestedDeeper(text, maxEmbeddedDepth)) return undefined;
-    // Replace bytes, because V8 needs 64 bytes for each replacement in a string.
+    // Replace the line breaks in the bytes, because V8 needs 64 bytes for each replacement in a string.
     const withSpaces = () => value.map((byte) => (byte === lineFeed || byte === carriageReturn ? space : byte)) as Bytes;
     return /[\r\n]/.test(text) ? this.#codec.decodeText(withSpaces()) : text;
   }
@@ -277,7 +277,10 @@ function schemaAsJson(name: string, part: DecodedPart | undefined): string {
   return 'json' in part ? `,"${name}Schema":${JSON.stringify(part.schema)}` : `,"${name}Error":${JSON.stringify(part.error)}`;
 }
 
-/** Returns a function that finds the source text of the key and the value in the next record. It skips those that JSON.parse preserves. */
+/**
+ * Returns a function that finds the source text of the key and the value in the next record. Skips a field if JSON.parse preserves it in
+ * all records.
+ */
 function readSources(text: string, records: readonly unknown[]): () => Sources {
   const [keys, values] = sourceFields.map((name) =>
     records.some((record) => needsSource((record as Record<string, unknown> | null)?.[name])) ? new MemberSources(text, name) : undefined,
@@ -289,7 +292,10 @@ function needsSource(value: unknown): boolean {
   return typeof value === 'number' || (typeof value === 'object' && value !== null);
 }
 
-/** With a schema, even `null` and `{"base64":...}` are JSON, because a schema can decode bytes to them. */
+/**
+ * Returns the JSON that a schema must encode. If the part names a schema, even `null` and `{"base64":...}` count as JSON, because a schema
+ * can decode bytes to these values.
+ */
 function toGivenJson(
   name: 'key' | 'value',
   value: unknown,

@@ -45,7 +45,7 @@ function timeUnit(names: RegExp, plural: string, lengthMs: number, examples: str
     plural,
     examples,
     parse(text) {
-      // A user who writes retention.ms=6M means months. Six minutes would delete the records.
+      // Reject the unit M. A user who writes retention.ms=6M means months, and six minutes would delete the records.
       const durationMs = /^\d.*M(?![A-Za-z])/.test(text) ? undefined : parseDuration(text);
       return durationMs === undefined ? undefined : durationMs / lengthMs;
     },
@@ -64,7 +64,7 @@ function unitOf(name: string): Unit | undefined {
 }
 
 export interface ParsedSetting {
-  /** The value for Kafka. After a problem, this is the given text. */
+  /** The value for Kafka. If there is a problem, this is the unchanged input. */
   readonly value: string;
   /** The rule that the text breaks, with examples. It starts with "must be", and has no full stop. */
   readonly problem?: string;
@@ -82,7 +82,7 @@ export function parseSetting(name: string, text: string): ParsedSetting {
   return { value: text, problem: `must be a whole number of ${unit.plural}, or a value such as ${unit.examples}` };
 }
 
-/** Says in words what the value of a setting means: `7 days`, `1.5 GiB`, `no limit`. Undefined if the number says it all. */
+/** Says in words what the value of a setting means: `7 days`, `1.5 GiB`, `no limit`. Undefined if the number needs no explanation. */
 export function explainSetting(name: string, value: string | null): string | undefined {
   const unit = unitOf(name);
   if (unit === undefined || value === null || !/^-?\d+$/.test(value)) return undefined;

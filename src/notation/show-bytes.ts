@@ -15,7 +15,7 @@ export type ByteFormat = keyof typeof byteFormats;
 export interface ShownBytes {
   /** Has no control characters other than tabs and line breaks. */
   readonly text: string;
-  /** The title of the format, if only a guess has made the bytes a number or a UUID. */
+  /** The title of the format, if the bytes were only guessed to be a number or a UUID. */
   readonly guess?: string | undefined;
   /** Why the bytes do not have the chosen format. The text is then hex. */
   readonly problem?: string | undefined;
@@ -64,7 +64,7 @@ function guessFormat(bytes: Uint8Array): keyof typeof sizes | undefined {
   // The version and the variant of RFC 9562
   if (bytes.length === 16) return /^.{12}[1-8].{3}[89ab]/.test(toHex(bytes, '')) ? 'uuid' : undefined;
   if (bytes.length === 4) return 'integer';
-  // The bytes of an everyday Double are a Long above 4e18, which counters, times and most ids do not reach.
+  // Prefer a Double of everyday magnitude. Read as a Long, its bytes would be above 4e18, which counters, times and most ids do not reach.
   const magnitude = Math.abs(toDouble(bytes));
   return magnitude >= 1e-9 && magnitude <= 1e15 ? 'double' : 'long';
 }
@@ -100,7 +100,7 @@ export function decodeUtf8(bytes: Uint8Array): string | undefined {
 
 /** Formats bytes as pairs of hexadecimal digits, such as `00 ff 1c`. */
 export function toHex(bytes: Uint8Array, separator: ' ' | '' = ' '): string {
-  // Joining a million strings would block the page.
+  // Build the text as bytes, because joining a million strings would block the page.
   const step = 2 + separator.length;
   const text = new Uint8Array(bytes.length * step).fill(0x20);
   for (let index = 0; index < bytes.length; index++) {

@@ -2,8 +2,8 @@
 export const datetimeExamples = '2026-11-25T08:30:00.000, in UTC unless a time zone such as +01:00 follows';
 
 /**
- * Parses an ISO 8601 date, or date and time, to milliseconds since 1970. A date is its start. Assumes UTC if the text has no time zone, as
- * Kafka's tools do. Returns undefined if the text is invalid.
+ * Parses an ISO 8601 date, or date and time, to milliseconds since 1970. A date without a time means the start of that day. Assumes UTC if
+ * the text has no time zone, as Kafka's tools do. Returns undefined if the text is invalid.
  */
 export function parseDatetime(text: string): number | undefined {
   if (/^\d{4}-\d\d-\d\d$/.test(text)) return parseDatetime(`${text}T00:00`);

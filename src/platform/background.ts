@@ -2,7 +2,8 @@ import { AssertionError } from 'node:assert/strict';
 import type { Logger } from './log.ts';
 
 /**
- * Lets work continue that nobody waits for. Logs its error, unless it was aborted. A failed assertion stays unhandled, which stops the broker.
+ * Runs work in the background, without anyone awaiting it. Logs its error, unless it was aborted. A failed assertion stays unhandled, which
+ * stops the broker.
  * @param what completes "could not ...", such as "delete the segment"
  */
 export function background(work: unknown, log: Logger, what: string, level: 'debug' | 'warn' = 'warn'): void {

@@ -62,7 +62,7 @@ export class Backoff {
 
 export interface RetryOptions {
   readonly backoff: BackoffPolicy;
-  /** No attempt starts later than this after the first. Default: no limit. */
+  /** No new attempt starts once this time has passed since the first attempt. Default: no limit. */
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Whether another attempt may succeed after this error. Default: always. */

@@ -2,7 +2,8 @@
 export const minBrokerMemoryBytes = 128 * 1024 * 1024;
 
 /**
- * Resolves the memory of a broker, from which its heap and all its budgets are derived. The setting can only lower it.
+ * Determines the memory of a broker, from which its heap and all its budgets are derived. memory.max.bytes can only lower the available
+ * memory.
  * @param configuredBytes memory.max.bytes, or -1
  * @param availableBytes the broker's part of the container's limit, or the memory of the machine
  * @returns undefined if both are unknown

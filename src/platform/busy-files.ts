@@ -31,7 +31,7 @@ export function retryWhileBusy<Result>(block: FileSystem['block'], operation: ()
 interface BackgroundRetry {
   readonly sleep: FileSystem['sleep'];
   readonly timeoutMs: number;
-  /** The timeout counts only the waits for which this is true. Default: all */
+  /** Only the time during which this returns true counts towards the timeout. Default: all the time */
   readonly isWaitingForOthers?: () => boolean;
   /** Default: {@link isBusyError} */
   readonly isRetriable?: (error: unknown) => boolean;
@@ -68,9 +68,8 @@ interface PendingChange extends NameChange {
 }
 
 /**
- * Renames and deletions that the file system has refused because a file is busy. They are repeated in the background. Until then,
- * {@link locate} translates the paths of callers, who already see the result.
- *
+ * Renames and deletions that the file system has refused because a file is busy. They are retried in the background. Callers already see
+ * the result, so {@link locate} translates their paths until a change succeeds.
  * Invariant: a change runs only after all earlier changes of the same path, of its parents and of its content. Other changes cannot affect
  * it, so their order does not matter.
  */
@@ -91,7 +90,9 @@ export class PendingChanges {
     return this.#changes.flatMap(({ to }) => to ?? []);
   }
 
-  /** Where the file system has the file that callers know as `path`; undefined if a pending change renames or deletes that path. */
+  /**
+   * Translates a caller's path to the current path on the file system; undefined if a pending change renames or deletes the caller's path.
+   */
   locate(path: string): string | undefined {
     let location = path;
     for (let index = this.#changes.length - 1; index >= 0; index--) {
@@ -107,7 +108,10 @@ export class PendingChanges {
     return this.#changes.some((change) => overlaps(change, path));
   }
 
-  /** The oldest pending change in a directory, if it waits for another program. Later changes may only wait for that one. */
+  /**
+   * The path of the oldest pending change in a directory, if that change waits for another program. Later changes are not checked, because
+   * they may just be waiting for the oldest one.
+   */
   findBusyPath(directory: string): string | undefined {
     const oldest = this.#changes.find(({ from }) => isWithin(from, directory));
     return oldest === undefined || pathsOf(oldest).some((path) => this.system.isInUse(path)) ? undefined : oldest.from;
@@ -161,7 +165,7 @@ export class PendingChanges {
     return retryInBackground({ sleep: (delayMs) => this.system.sleep(delayMs), timeoutMs: maxWaitMs, isWaitingForOthers }, operation);
   }
 
-  /** Open files keep their content after a deletion, unless the file system refuses that. */
+  /** Applies a change. Open files keep their content after a deletion, unless the file system refuses to delete open files. */
   #apply({ from, to, apply }: NameChange): void {
     try {
       apply();

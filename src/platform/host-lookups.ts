@@ -1,9 +1,9 @@
 import { BoundedMap } from './bounded-map.ts';
 import type { Clock, Timer } from './clock.ts';
 
-/** A connection waits this long for a new answer before it uses the previous one. */
+/** How long a connection waits for a new DNS answer before it uses the previous answer. */
 const freshAnswerTimeoutMs = 100;
-/** How long an answer can replace a slow lookup. Java caches answers for the same time. */
+/** How long a previous answer can be used in place of a slow lookup. Java caches answers for the same time. */
 const maxAnswerAgeMs = 30_000;
 const lookupTimeoutMs = 30_000;
 const maxAnswers = 1_000;
@@ -69,7 +69,7 @@ export class HostLookups {
   readonly #resolver: Resolver;
   readonly #queries = new Map<string, HostLookup>();
   readonly #recentAnswers = new BoundedMap<string, { readonly answer: DnsAnswer; readonly at: number }>(maxAnswers);
-  /** By host, how many addresses move from the start of an answer to its end. */
+  /** For each host, the number of positions by which its list of addresses is rotated. */
   readonly #rotations = new BoundedMap<string, number>(maxAnswers);
 
   constructor(clock: Clock, resolver: Resolver) {
@@ -80,7 +80,7 @@ export class HostLookups {
   /** Starts a lookup. It ends with the error code EAI_AGAIN if the resolver does not answer within 30 s. */
   start(host: string): HostLookup {
     const rotation = this.#rotations.get(host) ?? 0;
-    // Connections that fail together skip only one address.
+    // Use the rotation from the start of this lookup, so that connections that fail together skip only one address.
     const lookup = new HostLookup(host, this.#clock, () => this.#rotations.set(host, rotation + 1));
     (this.#queries.get(host) ?? this.#query(host)).onAnswer((answer) => lookup.end(rotate(answer, rotation)));
     const recent = this.#recentAnswers.get(host);

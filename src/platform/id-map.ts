@@ -4,9 +4,9 @@ import { hash, randomUUID } from 'node:crypto';
 export const maxHashedLength = 16_383;
 /** Maximum length of an id that is its own key. Keys that combine several ids stay far below the limit of V8. */
 const maxPlainLength = 1024;
-/** Keeps clients from predicting keys, and so from choosing ids that fall into one bucket of a hash table. */
+/** A random salt, so that clients cannot predict keys and choose ids that fall into one bucket of a hash table. */
 let salt: string | undefined;
-/** A request often uses the same id for each of its partitions. */
+/** Caches the last key, because a request often uses the same id for each of its partitions. */
 let last = { id: '', key: '' };
 
 /**
@@ -16,7 +16,7 @@ let last = { id: '', key: '' };
  */
 export function idKey(id: string): string {
   if (id.length <= maxPlainLength) return id;
-  // The padding makes the key differ from all ids that are their own key.
+  // Pad the key beyond `maxPlainLength`, so that it can never equal a short id.
   if (id !== last.id) last = { id, key: hash('sha256', (salt ??= randomUUID()) + id).padStart(maxPlainLength + 1) };
   return last.key;
 }

@@ -5,7 +5,7 @@ const maxKeys = 1_000;
 
 interface SimilarLines {
   count: number;
-  /** Set by the last suppressed line. */
+  /** The `report` callback of the last suppressed line. */
   report: ((notice: string) => void) | undefined;
 }
 

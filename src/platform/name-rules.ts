@@ -15,7 +15,8 @@ export interface NameRules {
 export const noNameRules: NameRules = { ignoresCase: false, canStore: () => true };
 
 /**
- * Finds the rules of a directory by trying names. The operating system is no guide: a container on Linux may mount a directory of macOS.
+ * Finds the name rules of a directory by trying names. The operating system does not determine them: a container on Linux may mount a
+ * directory of macOS.
  * @param directory must be locked, because the test uses the files of the lock
  */
 export function nameRulesOf(disk: Disk, directory: string): NameRules {

@@ -11,7 +11,9 @@ export class NetworkError extends Error {
   }
 }
 
-/** TLS or a login failed, because of the settings of the client or the broker. The message names them. A retry would fail again. */
+/**
+ * TLS or a login failed, because of the settings of the client or the broker. The message names these settings. A retry would fail again.
+ */
 export class SecurityError extends NetworkError {}
 
 /** Returns the {@link SecurityError} that has caused an error, or undefined. */

@@ -43,7 +43,7 @@ export function isLoopback(host: string): boolean {
   return /^(localhost|.*\.localhost|127(\.\d{1,3}){3}|::1)$/i.test(host);
 }
 
-/** Whether a host is a name whose address can change, so that DNS may return an old one. */
+/** Whether a host is a DNS name, whose address can change, so that a lookup may return an outdated address. */
 export function isDnsName(host: string): boolean {
   return !isIpAddress(host) && !isLoopback(host);
 }

@@ -1,12 +1,13 @@
 import type { Scheduler } from './scheduler.ts';
 import { Semaphore } from './semaphore.ts';
 
-/** Two, so that one long piece of work does not delay all others. */
+/** Allow two at a time, so that one long piece of work does not delay all others. */
 const maxPausedCount = 2;
 
 /**
- * Limits how many large results are half built. Paused work takes turns, so without a limit, a thousand requests would all hold their
- * responses before the first one ends. Work that waits for something else, such as the network, stops counting when the scheduler is idle.
+ * Limits how many large results are being built at the same time. Paused work takes turns, so without a limit, a thousand requests would
+ * all hold partial responses before the first request ends. Work that waits for something else, such as the network, stops counting when
+ * the scheduler is idle.
  */
 export class PausedWorkLimit {
   readonly #scheduler: Scheduler;

@@ -17,7 +17,7 @@ export interface Platform {
   readonly settingsDisk?: Disk;
   readonly network: Network;
   readonly log: Logger;
-  /** Receives the audit log, unless it has a file. Default: `log`, for a program that embeds the broker. */
+  /** Receives the audit log, unless the audit log is written to a file. Default: `log`, for a program that embeds the broker. */
   readonly auditOutput?: AuditOutput;
   /** Memory limit of the container, or memory of the machine, in bytes. Undefined if it is unknown. */
   readonly memoryBytes?: number;

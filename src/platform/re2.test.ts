@@ -10,6 +10,6 @@ test("a client's pattern gets no one-pass matcher, and keeps its meaning", () =>
   expect(() => compileClientRe2('*^a')).toThrow('missing argument');
 });
 
-test('a quoted bracket does not hide repetitions from the estimate of the size', () => {
+test('expandedSizeOf counts the repetitions that follow a quoted bracket', () => {
   expect(expandedSizeOf('\\Q[\\E(abc){1000}]')).toBeGreaterThan(3000);
 });

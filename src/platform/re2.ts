@@ -18,7 +18,7 @@ export function compileRe2(pattern: string): import('re2js').RE2JS {
  * which takes cubic time: 0.5 s for 1,000 characters. An empty group at the start prevents that.
  */
 export function compileClientRe2(pattern: string): import('re2js').RE2JS {
-  // A repetition at the start must stay an error.
+  // Do not add the empty group before a leading repetition operator, because such a pattern must stay invalid.
   return compileRe2(/\^|\\A/.test(pattern) && !/^[*+?{]/.test(pattern) ? `()${pattern}` : pattern);
 }
 

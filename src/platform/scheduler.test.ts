@@ -71,7 +71,7 @@ describe('the budget of a tick', () => {
     expect(started).toEqual(['busy', 'quiet', 'busy', 'busy']);
   });
 
-  test('work that fits runs synchronously, in each tick anew', async () => {
+  test('work that fits into the budget runs synchronously, and each tick has a new budget', async () => {
     const loop = new Loop();
 
     for (let tick = 0; tick < 3; tick++) {

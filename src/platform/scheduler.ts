@@ -14,11 +14,10 @@ interface Ticks {
 }
 
 /**
- * Shares the event loop among all work of a process. Each tick has one budget, however many requests and tasks there are. When it is used up,
- * work waits for a later tick, so timers and sockets are served in between.
- *
- * There are two queues, and each is sure of half of a tick. Long work takes turns in one. New work waits in the other, so a heartbeat does not
- * wait for a turn of every long task. Users take turns in that queue, so a heartbeat does not wait for all connections of another user.
+ * Shares the event loop among all work of a process. Each tick has one time budget, however many requests and tasks there are. When the
+ * budget is used up, work waits for a later tick, so timers and sockets are served in between.
+ * Long work and new work have separate queues, and each queue is guaranteed half of a tick. So a heartbeat does not wait until every long
+ * task has had its turn. In the queue for new work, users take turns, so a heartbeat does not wait for all connections of another user.
  */
 export class Scheduler {
   readonly #clock: Ticks;
@@ -66,14 +65,17 @@ export class Scheduler {
   }
 
   /**
-   * Lets the event loop poll its sockets again before waiting work continues, for at most one budget in a row. Node accepts one connection
-   * per tick, so a busy broker would otherwise need seconds for clients that start together.
+   * Lets the event loop poll its sockets again before waiting work continues. This delays the work by at most one budget at a time. Node
+   * accepts one connection per tick, so a busy broker would otherwise need seconds to accept clients that start together.
    */
   pollAgain(): void {
     this.#mustPollAgain = this.#endsAt !== undefined;
   }
 
-  /** Resolves when `work` ends, or earlier if a tick ends without paused work. Then `work` does not wait for the scheduler. */
+  /**
+   * Resolves when `work` ends, or earlier if a tick ends without paused work. In that case, `work` is waiting for something other than the
+   * scheduler.
+   */
   untilIdle(work: Promise<unknown>): Promise<void> {
     // Start a tick, if none is running.
     this.#hasTime();
@@ -155,7 +157,8 @@ export class Scheduler {
     } else if (mustPollAgain && this.#mayPollAgain()) {
       void this.#clock.nextTurn().then(this.#endTick);
     } else if (this.#clock.monotonic() - this.#endsAt! > maxOverrunMs) {
-      // Node calls this right after the sockets, before any timer. Two long steps would block the timers for both together.
+      // Skip a tick, because Node calls this right after the sockets, before any timer. Otherwise, timers would wait for two long steps in
+      // a row.
       void this.#clock.nextTurn().then(() => this.#resumeWaitingWork());
     } else void this.#resumeWaitingWork();
   };
@@ -178,7 +181,7 @@ export class Scheduler {
     }
   }
 
-  /** Resumes waiting work in its order of arrival. Resumes at least one, so that neither queue can starve. */
+  /** Resumes waiting work in its order of arrival. Resumes at least one item, so that neither queue can starve. */
   async #resume(queue: Queue | Turns): Promise<void> {
     for (let resume = queue.shift(); resume !== undefined; resume = this.#hasTime() ? queue.shift() : undefined) {
       resume();
@@ -188,7 +191,7 @@ export class Scheduler {
   }
 }
 
-/** A first-in, first-out queue. `Array.shift` copies long arrays. */
+/** A first-in, first-out queue. Avoids `Array.shift`, which copies long arrays. */
 class Queue {
   #incoming: (() => void)[] = [];
   #outgoing: (() => void)[] = [];
@@ -207,9 +210,9 @@ class Queue {
   }
 }
 
-/** A queue for each user. They take turns. */
+/** One queue for each user, served round-robin. */
 class Turns {
-  /** In the order of their turns. None is empty. */
+  /** The queues by user, in round-robin order. No queue is empty. */
   readonly #queues = new Map<string, Queue>();
 
   get isEmpty(): boolean {

@@ -5,7 +5,10 @@ import { Semaphore } from './semaphore.ts';
 /** Work that can occupy a thread for long. Each kind has its own queue, so a hanging NAS or a replay does not stop the others. */
 export type PoolWork = 'read' | 'cached read' | 'removal' | 'bucket' | 'key derivation' | 'lookup';
 
-/** Eight cached reads skip the limits if a fast one has started in the last 10 ms. A slow one suspends this for ten times its duration. */
+/**
+ * Up to eight cached reads bypass the limits if a fast cached read has started in the last 10 ms. A slow cached read suspends the bypass
+ * for ten times its duration.
+ */
 const cachedReads = { max: 8, trustMs: 10, slowMs: 50, distrustFactor: 10 };
 
 /**
@@ -28,7 +31,8 @@ export class ThreadPool {
   /** Runs `work`, which must use one thread at a time. @throws the reason of `signal` if it aborts before the start */
   run<Result>(kind: PoolWork, work: () => Promise<Result>, signal?: AbortSignal): Promise<Result> {
     const start = kind === 'cached read' ? () => this.#measure(work) : work;
-    // A permit returns only in the next turn of the event loop, so the limits would cost a busy broker most of its small reads.
+    // Let cached reads bypass the limits, which would otherwise cost a busy broker most of its small reads. A permit is released only in
+    // the next turn of the event loop.
     if (kind === 'cached read' && this.#cachedReads < cachedReads.max && performance.now() < this.#trustedUntil) return start();
     return getOrInsert(this.#kinds, kind, () => new Semaphore(this.#threadsPerKind)).run(() => this.#shared.run(start, signal), signal);
   }
@@ -44,5 +48,5 @@ export class ThreadPool {
   }
 }
 
-/** The pool of this process, which its embedded brokers share. Like libuv, takes a size that is no number for 1. */
+/** The thread pool of this process, shared by its embedded brokers. As in libuv, a non-numeric UV_THREADPOOL_SIZE means 1. */
 export const threadPool = new ThreadPool(Math.min(Number.parseInt(process.env['UV_THREADPOOL_SIZE'] ?? '4', 10) || 1, 1024));

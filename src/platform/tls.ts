@@ -29,7 +29,7 @@ export interface ServerTls {
   readonly clientAuth: ClientAuth;
   readonly minVersion: TlsVersion;
   readonly maxVersion: TlsVersion;
-  /** Names of OpenSSL or Java, separated by colons. Default: the strong ciphers that Node selects. */
+  /** Cipher names in the style of OpenSSL or Java, separated by colons. Default: the strong ciphers that Node selects. */
   readonly ciphers?: string;
 }
 
@@ -49,5 +49,5 @@ export interface PeerCertificate {
   readonly x509: X509Certificate;
 }
 
-/** The time with which TLS compares certificates. It is the real time, even if a test has moved the clock of a broker. */
+/** The clock against which TLS checks the validity of certificates. It is the real time, even if a test has moved the clock of a broker. */
 export const certificateClock = { now: () => wallClockMs() };

@@ -68,7 +68,7 @@ test.each([
   expect(error.cause).toBe(thrown);
 });
 
-test('a KafkaError has no stack trace, except that of an unexpected exception that caused it', () => {
+test('a KafkaError has no stack trace, unless it wraps an unexpected exception, whose stack trace it keeps', () => {
   const unexpected = new RangeError('out of range');
 
   expect(new KafkaError('NOT_CONTROLLER').stack).not.toContain('\n    at ');

@@ -1,6 +1,7 @@
 /**
- * Runs the WebAssembly module of @platformatic/wasm-utils: lz4_flex, snap and CRC-32C. The package's own wrapper has a single instance, which
- * loses memory with each malformed input. So this file creates the instances, and replaces one that has lost too much.
+ * Runs the WebAssembly module of @platformatic/wasm-utils: lz4_flex, snap and CRC-32C. The package's own wrapper has a single instance,
+ * which leaks memory with each malformed input. So this file creates the instances itself, and replaces an instance that has leaked too
+ * much.
  */
 import { readWasmCode } from '#platform/node/wasm-code.ts';
 
@@ -22,14 +23,20 @@ declare const WebAssembly: {
   Instance: new (module: object) => { readonly exports: Instance };
 };
 
-/** An instance is replaced after this many malformed inputs, or earlier at this size. Creating one takes milliseconds. */
+/**
+ * An instance is replaced after this many malformed inputs, or earlier if its memory reaches `maxBytesAfterFailure`. Creating an instance
+ * takes milliseconds.
+ */
 const maxFailures = 64;
 const maxBytesAfterFailure = 16 * 1024 * 1024;
 
 let compiled: object | undefined;
 let current: Instance | undefined;
 let failures = 0;
-/** False if no instance could be created, as under `ulimit -v`. Each attempt would block for a second. */
+/**
+ * False if creating an instance has failed, for example under `ulimit -v`. There is no retry, because each attempt would block for a
+ * second.
+ */
 let isAvailable = 'WebAssembly' in globalThis;
 
 /** Compresses bytes, which must not be empty, to a raw snappy block or an LZ4 frame. */
@@ -58,7 +65,7 @@ export function wasmCrc32c(bytes: Uint8Array): number {
   return withInput([bytes], (instance, address, length) => instance.crc32c(address, length) >>> 0);
 }
 
-/** The memory of the current instance, which never shrinks. */
+/** Memory size of the current instance. The memory of an instance never shrinks. */
 export function wasmMemoryBytes(): number {
   return current?.memory.buffer.byteLength ?? 0;
 }

@@ -5,7 +5,7 @@ import type { Leadership, VoterChanges } from './voter-changes.ts';
 import { isSameReplica, replicaKeyString } from './voters.ts';
 
 const addressSearchIntervalMs = 250;
-/** Minimum time between two searches for the address of the same observer. The first one can fail on an old connection. */
+/** Minimum time between two searches for the address of the same observer. The first search can fail on a stale connection. */
 const addressSearchRetryMs = 1000;
 
 /**

@@ -9,7 +9,7 @@ export class Candidate implements RaftState {
   readonly leader = undefined;
   readonly votedFor: ReplicaKey;
   readonly grantsPreVote = true;
-  /** For how long earlier rounds of this election have waited for votes. */
+  /** How long earlier rounds of this election have waited for votes. */
   readonly waitedMs: number;
   readonly #context: RaftContext;
   readonly #epoch: number;
@@ -36,8 +36,8 @@ export class Candidate implements RaftState {
   }
 
   /**
-   * Whether these voters may still elect this node in the same epoch, after a timeout. A voter with a slow disk has persisted its vote by
-   * then. In each new epoch, it would be too late again.
+   * Whether the election can continue with these voters in the same epoch after a timeout. By then, a voter with a slow disk has persisted
+   * its vote. In each new epoch, its vote would be too late again.
    */
   canResumeWith(voters: readonly Voter[]): boolean {
     const { epoch, leaderId } = this.#context.election;

@@ -25,8 +25,8 @@ export interface DeliveredSnapshot {
 /** Receives the committed records of the metadata log. Methods are called in log order, one at a time. */
 export interface RaftListener {
   /**
-   * Called before {@link handleCommit} with the same object, for the work that can take long. If a snapshot replaces the log before the last
-   * step, {@link handleCommit} is not called for the batch.
+   * Does the slow work for a batch, before {@link handleCommit} is called with the same object. If a snapshot replaces the log before the
+   * last step, {@link handleCommit} is not called for the batch.
    */
   prepareCommit?(batch: CommittedRecords): Steps<void>;
   /** Called for each committed batch of metadata records. Control batches are skipped, so the offsets have gaps. */

@@ -124,9 +124,10 @@ export class RaftContext {
   }
 
   /**
-   * Chooses the epoch for a new candidacy. The first one after a restart skips a random number of epochs. A voter that was restored from a
-   * backup has forgotten its votes, and could otherwise elect a second leader for an epoch that this node has missed. Logs would then have
-   * different records with the same offset and epoch, and no follower could detect that they have diverged (R5).
+   * Chooses the epoch for a new candidacy. The first candidacy after a restart skips a random number of epochs, because a voter that was
+   * restored from a backup has forgotten its votes. Such a voter could otherwise elect a second leader for an epoch that this node has
+   * missed. Logs would then have different records with the same offset and epoch, and no follower could detect that they have diverged
+   * (R5).
    */
   nextEpoch(): number {
     const { skippedEpochs } = this.config;
@@ -274,7 +275,7 @@ export class RaftContext {
     this.emit({ type: 'repaired' });
   }
 
-  /** Appends batches from the log of another node, of which this log is a prefix. */
+  /** Appends batches from the log of another node. This log must be a prefix of that log. */
   appendCopied(batches: readonly BatchInfo[], bytes: Buffer): void {
     let { endOffset, lastEpoch } = this.log;
     for (const batch of batches) {

@@ -14,7 +14,7 @@ test('a voter without an endpoint gets an address to which all connections fail'
   expect(readControlBatch(votersBatch()).voters?.voters).toMatchObject([{ id: 1, address: { host: '', port: 0 } }]);
 });
 
-test('a malformed VotersRecord is an error that names its offset', () => {
+test('a malformed VotersRecord causes an error that names the offset of the record', () => {
   const truncated = votersBatch((value) => value.subarray(0, -1));
 
   expect(() => readControlBatch(truncated)).toThrow('The VotersRecord at offset 7 of the metadata log cannot be read');

@@ -84,7 +84,8 @@ function readVotersRecord(value: Buffer, offset: bigint): VotersRecord {
 }
 
 function decodeVoter({ endpoints, voterDirectoryId, voterId }: VotersRecord['voters'][number]): Voter {
-  // Connections to a voter without an endpoint fail, as if it was down. An exception would stop this broker at every start.
+  // Give a voter without an endpoint an address to which connections fail, as if the voter were down. An exception would stop this broker
+  // at every start.
   const { host, port } = endpoints.find(({ name }) => name === listenerName) ?? endpoints[0] ?? { host: '', port: 0 };
   return { id: voterId, directoryId: voterDirectoryId, address: { host, port } };
 }

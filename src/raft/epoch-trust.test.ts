@@ -73,7 +73,7 @@ test('a voter that has had no leader for 4 s votes for an unknown candidate that
   expect(node.request(begin(1001)).response).toMatchObject({ error: 'NONE', leaderId: unknownVoter.id });
 });
 
-test('a non-voter raises the epoch of a voter without a leader by at most 10,000 and then 10 per second (R15)', () => {
+test('a non-voter can raise the epoch of a leaderless voter by at most 10,000 at once, and then by 10 per second (R15)', () => {
   const node = new TestNode();
 
   while (node.now < 100_000) {
@@ -85,7 +85,7 @@ test('a non-voter raises the epoch of a voter without a leader by at most 10,000
   expect(node.core.epoch).toBeLessThanOrEqual(11_001);
 });
 
-test('after the turn of the non-voters, the voters have 4 s for their own election (R15)', () => {
+test('after a period in which non-voters are heard, the voters get 4 s for their own election (R15)', () => {
   const node = runAlone(new TestNode(), 4000);
   node.request(vote(2));
 
@@ -110,7 +110,7 @@ test('a node ignores the epoch in a response of a leader that is not a voter (R1
   expect(node.core.epoch).toBe(2);
 });
 
-test('a voter raises the epoch of another one by at most 1,000,000 at once, with responses and requests together (R15)', () => {
+test('a voter can raise another voter’s epoch by at most 1,000,000 at once, counting requests and responses together (R15)', () => {
   const node = follower();
 
   respond(node, maxInt32, 3, { error: 'FENCED_LEADER_EPOCH' });

@@ -8,7 +8,7 @@ import { findVoter, isSameReplica } from './voters.ts';
 
 /** Long-term limit for the growth of the epoch. At this rate, the int32 epochs last for more than six years. */
 const epochsPerSecond = 10;
-/** How far voters can raise the epoch at once. A cluster does not use that many epochs while a node is down. */
+/** How far voters can raise the epoch at once. This is more epochs than a cluster uses while a node is down. */
 const voterBurstEpochs = 1_000_000;
 /** How far unknown voters can raise the epoch at once: enough for ten restarts of the quorum, see RaftContext.nextEpoch. */
 const unknownVoterBurstEpochs = 10_000;
@@ -39,7 +39,7 @@ export class EpochTrust {
     this.#context = context;
   }
 
-  /** Call this before each event. A node that was paused then counts the pause as time with its leader. */
+  /** Call this before each event. If the process was paused, the pause then counts as time with a live leader. */
   observeProgress(): void {
     const { current, election, now } = this.#context;
     const hasLiveLeader = !current.grantsPreVote;
@@ -76,7 +76,7 @@ export class EpochTrust {
     const { epoch, leaderId } = response;
     if (!this.#isFromKnownAddress(response, from)) return undefined;
     if (this.#isForming && leaderId >= 0 && !this.#isKnownBroker(leaderId)) return undefined;
-    // A node without a log knows no voters, and can be any number of epochs behind.
+    // Accept any epoch, because a node without a log knows no voters, and can be any number of epochs behind.
     if (voters.latest.length === 0) return epoch;
     const step = Math.min(epoch - election.epoch, Math.floor(this.#voterEpochs.available(epochsPerSecond, now)));
     this.#voterEpochs.take(step, epochsPerSecond, now);
@@ -96,7 +96,7 @@ export class EpochTrust {
     return this.#isKnownBroker(request.leaderId);
   }
 
-  /** Whether this node belongs to no cluster yet. It then hears only the brokers that it has found at its `--peers` addresses. */
+  /** Whether this node belongs to no cluster yet. Such a node trusts only the brokers that it has found at its `--peers` addresses. */
   get #isForming(): boolean {
     return this.#context.clusterId === undefined && !this.#context.initialVotersCommitted;
   }

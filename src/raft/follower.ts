@@ -78,7 +78,8 @@ export class Follower implements RaftState {
     if (!('error' in response) || response.error !== 'NONE' || this.#isFromStaleLeader(response)) {
       this.#snapshot = undefined;
       this.#scheduleFetchRetry();
-      // A leader that resigns tells only the voters. An observer must find the next one before its broker session expires.
+      // Search for the next leader, because a resigning leader notifies only the voters. An observer must find the next leader before its
+      // broker session expires.
       if ('error' in response && response.error === 'NOT_LEADER_OR_FOLLOWER' && !this.#context.canStartElection)
         this.#fetchDeadline = Math.min(this.#fetchDeadline, this.#nextFetchAt);
       return;
@@ -212,7 +213,7 @@ export class Follower implements RaftState {
       this.#flushBeforeNextFetch();
       return;
     }
-    // A restored voter has reused an epoch, so only the bounds of the batches show the divergence.
+    // If a restored voter has reused an epoch, only the batch boundaries show that the logs have diverged.
     const { baseOffset = context.log.endOffset } = response.batches?.[0] ?? {};
     if (baseOffset < context.log.endOffset) {
       context.emit({ type: 'fatal', message: explainLostMetadata(this.leader.id, baseOffset) });

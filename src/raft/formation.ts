@@ -20,9 +20,9 @@ const peerTimeoutMs = 1000;
  * election, so that the broker with the lowest id starts the first election.
  */
 const formationElectionTimeoutMs = 100;
-/** How long a broker waits for peers that it has found, but that have not found it. Their `--peers` may lack this broker. */
+/** How long a broker waits for discovered peers to discover it too. Their `--peers` may lack this broker. */
 const mutualDiscoveryGraceMs = 400;
-/** DNS may still give the name of a peer the address that this broker has now. Caches usually expire within this time. */
+/** How long stale DNS may resolve the name of a peer to this broker's own address. DNS caches usually expire within this time. */
 const staleDnsMs = 30_000;
 
 /** An address in `--peers`, and the broker that was found there. */
@@ -36,7 +36,7 @@ interface Peer {
   nextRequestAt: number;
 }
 
-/** The members of RaftContext with which peer discovery acts. */
+/** The members of RaftContext that peer discovery uses. */
 interface FormationContext extends NodeView {
   readonly peers: readonly Address[];
   readonly transitionTo: StateTransitions;
@@ -145,7 +145,7 @@ export class ClusterFormation implements RequestSender {
     const initialVoters = this.initialVoters();
     if (initialVoters.length < majorityOf(this.brokerCount)) return Number.POSITIVE_INFINITY;
     const { config, now, self } = this.#context;
-    // A broker that finds only itself may be meant to join the broker that had its IP address before.
+    // Wait for stale DNS to expire. A broker that finds only itself may have taken over the IP address of the peer that it should join.
     if (this.brokerCount === 1 && this.#peers.some(({ address }) => isOtherName(address, self.address)))
       return this.#startedAt + staleDnsMs;
     // Brokers with a higher id wait longer, so that brokers that find each other at the same moment do not split the vote.
@@ -263,7 +263,7 @@ export class ClusterFormation implements RequestSender {
       context.emit({ type: 'persistClusterId', clusterId: context.clusterId });
     }
     if (this.#persisted !== undefined) {
-      // The --peers of a broker that has joined later say nothing about the voters that the cluster was meant to have.
+      // Only the --peers of an initial voter say which voters the cluster should have. Those of a broker that has joined later do not.
       const isBootstrapVoter = initial?.some((voter) => isSameReplica(voter, context.self)) ?? false;
       this.#persist(isBootstrapVoter && this.#canAddVoters() ? { named: this.addresses, founded: true } : undefined);
     }

@@ -20,7 +20,7 @@ import { findVoter, isSameReplica, replicaKeyString, sortById } from './voters.t
 
 /** Initial interval of the BeginQuorumEpoch requests to a voter that is not fetching. The interval increases later in the epoch. */
 const initialBeginQuorumEpochIntervalMs = 100;
-/** Limits the wait for slow voters, because a long network partition also delays votes. */
+/** Maximum extra wait for slow voters. The limit is needed because a long network partition also delays votes. */
 const maxGraceMs = 30_000;
 
 interface WaitingFetch {
@@ -45,11 +45,11 @@ export class Leader implements RaftState {
   readonly #waitingFetches = new Map<number, WaitingFetch>();
   readonly #nextBeginQuorumEpochAt = new Map<string, number>();
   readonly #beginQuorumEpochPending = new Set<string>();
-  /** Extends the wait for the fetches of a majority, until a fast commit shows that the majority needs no slow voter. */
+  /** Extra time to wait for the fetches of a majority. It drops to 0 when a fast commit shows that the majority needs no slow voter. */
   #graceMs: number;
   #appendedAt: number;
 
-  /** @param voteDelayMs how late the votes were. A slow voter can need as long for its other writes, and does not fetch meanwhile */
+  /** @param voteDelayMs how late the votes arrived. A slow voter may need as long for its other writes, and does not fetch during them */
   constructor(context: RaftContext, voteDelayMs: number) {
     this.#context = context;
     const { address, directoryId, id } = context.self;

@@ -3,10 +3,10 @@ import { decodeMetadataRecord, type MetadataRecordName } from '#protocol/stored/
 import type { Log } from '#storage';
 import { ClusterMismatchError } from './cluster-mismatch-error.ts';
 
-/** What a controller writes while brokers stop. The next controller decides all of it again. */
+/** Types of the records that a controller writes while brokers shut down. The next controller makes all these decisions again. */
 const shutdownRecords: readonly MetadataRecordName[] = ['BrokerRegistrationChangeRecord', 'PartitionChangeRecord', 'NoOpRecord'];
 
-/** Only a restore can take committed records from a leader (R10). */
+/** Builds the error message for a leader that lacks committed metadata. Only a restore can cause this (R10). */
 export function explainLostMetadata(leaderId: number, offset: bigint): string {
   return (
     `The controller, broker ${leaderId}, lacks metadata from offset ${offset} on that this broker knows to be committed. The cluster has two histories, ` +
@@ -16,8 +16,8 @@ export function explainLostMetadata(leaderId: number, offset: bigint): string {
 }
 
 /**
- * Checks a truncation below the high watermark of an earlier run. If the broker that has stopped last is restored, the others can lose the
- * end of the shutdown, which does no harm.
+ * Checks a truncation below the high watermark of an earlier run. If the broker that stopped last is restored, the other brokers can lose
+ * the last records of the shutdown. This loss is harmless.
  * @throws ClusterMismatchError if the truncation would remove any other committed record
  */
 export async function checkTruncationOfCommitted(log: Log, offset: bigint, leaderId: number): Promise<void> {

@@ -17,7 +17,7 @@ export class LostVoters {
     else this.#keys.delete(replicaKeyString(voter));
   }
 
-  /** Observers hold no elections, so they learn of a new disk only here. */
+  /** Notes the directory id with which a broker runs. Observers hold no elections, so this is their only way to learn of a new disk. */
   noteReplica(voters: readonly Voter[], { id, directoryId }: ReplicaKey): void {
     const voter = voters.find((voter) => voter.id === id);
     if (voter === undefined) return;

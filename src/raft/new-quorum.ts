@@ -5,7 +5,7 @@ import { writeElection } from './quorum-state.ts';
 import { SnapshotStore } from './snapshot-store.ts';
 import type { ReplicaKey } from './types.ts';
 
-/** Refuses all connections. The voters then find each other in `--peers`, and record their real addresses. */
+/** Placeholder address that refuses all connections. The voters then find each other in `--peers`, and record their real addresses. */
 export const unknownAddress = { host: 'localhost', port: 0 } as const;
 
 const epoch = 1;
@@ -19,8 +19,8 @@ export interface NewQuorum {
 }
 
 /**
- * Writes the metadata log of a voter whose cluster has never run. The log is empty, and starts after a snapshot with the records. All voters
- * need the same content. An interrupted call can be repeated.
+ * Writes the metadata log of a voter whose cluster has never run. The records go into a snapshot, which is followed by an empty log. All
+ * voters need the same content. An interrupted call can be repeated.
  */
 export async function writeNewQuorum(
   logDirectory: LogDirectory,

@@ -3,7 +3,10 @@ import { CorruptLogError, type Log } from '#storage';
 import type { SnapshotStore } from './snapshot-store.ts';
 import type { RaftFetchResponse, RaftFetchSnapshotResponse, RaftResponse } from './types.ts';
 
-/** Responses are small, because each must arrive within controller.quorum.fetch.timeout.ms, also over a slow link. */
+/**
+ * Maximum size of a fetch response. It is small, because each response must arrive within controller.quorum.fetch.timeout.ms, even over a
+ * slow link.
+ */
 const maxFetchBytes = 256 * 1024;
 const maxSnapshotChunkBytes = 256 * 1024;
 

@@ -46,7 +46,8 @@ export class Prospective implements RaftState {
   }
 
   handleFailure(request: RaftRequest, refused: boolean): void {
-    // Without a previous leader, the other voters may be starting. Then the election timeout ends the pre-vote.
+    // Ignore failures if there is no previous leader, because the other voters may still be starting. The election timeout then ends the
+    // pre-vote.
     if (this.leader === undefined || request.type !== 'vote' || !refused) return;
     this.#votes.countRefusedConnection(request.voter);
     // Another voter may not have noticed yet that the leader has stopped. Ask it again after the next refused fetch.

@@ -71,7 +71,7 @@ export function forgetElection({ disk, root }: ElectionFiles): Promise<void> {
   return removeFile(disk, root, ownFiles.electionCopy);
 }
 
-/** Reads the ids in `controller.quorum.voters` from the `quorum-state` of Apache Kafka. Returns none for a dynamic quorum. */
+/** Reads the ids in `controller.quorum.voters` from the `quorum-state` of Apache Kafka. Returns no ids for a dynamic quorum. */
 export function readStaticVoterIds({ disk, directory }: ElectionFiles): number[] {
   const voters = readJson(disk, `${directory}/${quorumStateFile}`)?.['currentVoters'];
   return Array.isArray(voters) ? voters.map(({ voterId }: { voterId: number }) => voterId) : [];

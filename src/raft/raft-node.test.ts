@@ -76,7 +76,7 @@ test.each([
   vote(2, 2_147_483_647, { preVote: true }),
   beginQuorumEpoch(2, 2_000_000),
   { type: 'endQuorumEpoch', clusterId: 'cluster', epoch: 2_000_000, leaderId: 2, preferred: [] } as const,
-])('a $type request with the impossible epoch $epoch is rejected, and the epoch stays', (request) => {
+])('a $type request with the impossible epoch $epoch is rejected, and the epoch of the node does not change', (request) => {
   const node = new TestNode();
 
   expect(node.request(request).response).toMatchObject({ error: 'INVALID_REQUEST', epoch: 1 });
@@ -135,7 +135,7 @@ test('a voter without a leader starts a new epoch only after a majority has gran
   expect(sent(won, 'vote')[0]?.request).toMatchObject({ epoch: 2, preVote: false });
 });
 
-test('the first leader after a restart avoids the next epochs, which a restored voter may have forgotten (R5)', () => {
+test('the first leader after a restart skips the next epochs, in which a restored voter may have forgotten its votes (R5)', () => {
   const node = new TestNode({ skippedEpochs: 500 });
 
   node.lead(2);
@@ -175,7 +175,7 @@ test('if the leader refuses connections, the other voters request pre-votes one 
   expect(second).toBeLessThanOrEqual(200);
 });
 
-test('if a voter still follows the leader that refuses connections, the node soon requests its pre-vote again', () => {
+test('if a voter still follows a leader that refuses connections, the node soon asks this voter for a pre-vote again', () => {
   const { node } = follower();
   const denied = timeOfPreVote(node);
   const [toLeader, toVoter] = node.sent('vote');
@@ -290,7 +290,10 @@ test.each([
 test.each([
   { commitMs: 10, waitsLonger: false },
   { commitMs: 2000, waitsLonger: true },
-])('after late votes and a commit in $commitMs ms, a leader waits longer for fetches: $waitsLonger', ({ commitMs, waitsLonger }) => {
+])('after late votes and a commit that takes $commitMs ms, the leader’s wait for fetches is extended: $waitsLonger', ({
+  commitMs,
+  waitsLonger,
+}) => {
   const node = new TestNode();
   winNextPreVote(node);
   winNextPreVote(node);

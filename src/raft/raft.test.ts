@@ -27,7 +27,7 @@ test('followers can fetch the largest batch that the controller appends: 8 MiB o
   await hosts.until('all records', () => [...hosts.brokers.values()].every(({ committed }) => committed.length === records.length));
 });
 
-test('a log that ends within a batch is no prefix, so it gets no later batches', async () => {
+test('readAfter returns no batches for a log that ends within a batch, because such a log is not a prefix', async () => {
   const hosts = await startThreeBrokers(1);
   await hosts.commit('a');
   const { raft } = hosts.leader!;
@@ -141,7 +141,7 @@ test('a broker that is not in --peers joins as an observer and copies the whole 
   expect(fourth.raft.voters.map(({ id }) => id)).toEqual([1, 2, 3]);
 });
 
-test('a broker that joins an existing cluster never makes its own --peers voters', async () => {
+test('a broker that joins an existing cluster never adds the brokers in its own --peers as voters', async () => {
   const hosts = new TestHosts(1);
   await hosts.start('b1', []);
   await hosts.commit('a');

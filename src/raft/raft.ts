@@ -261,7 +261,10 @@ export class Raft {
     return this.#node.highWatermark;
   }
 
-  /** Whether the listeners have received the whole log, including a record of the current leader. It follows all that earlier ones committed. */
+  /**
+   * Whether the listeners have received the whole log, including a record of the current leader. That record comes after all records that
+   * earlier leaders have committed.
+   */
   get hasCaughtUp(): boolean {
     const { leaderId, leaderEpoch } = this.leader;
     return leaderId !== -1 && this.#log.lastEpoch === leaderEpoch && this.#feed.position >= this.logEndOffset;
@@ -276,7 +279,7 @@ export class Raft {
     return this.#log.logEndOffset;
   }
 
-  /** Describes the committed batch with this offset, or the first batch of the log if a snapshot has replaced that one. */
+  /** Describes the committed batch with this offset. If a snapshot has replaced that batch, describes the first batch of the log. */
   async findBatch(offset: bigint): Promise<Omit<CommittedRecords, 'records'> | undefined> {
     const fetchOffset = maxOffset(offset, this.#log.logStartOffset);
     const [batch] = batchesIn((await this.#log.read({ fetchOffset, upTo: this.highWatermark, maxBytes: 1 })).records);
@@ -326,13 +329,15 @@ export class Raft {
     this.#isProvisional = false;
   }
 
-  /** Reads the next batches for a log with this end. Returns none unless that log is a prefix of this one. */
+  /**
+   * Reads the batches that follow `end`, the end of another node's log. Returns no batches unless the other log is a prefix of this log.
+   */
   async readAfter(end: EpochEnd): Promise<Buffer> {
     const { logStartOffset, logEndOffset: upTo } = this.#log;
     if (end.endOffset <= logStartOffset || this.#log.epochs.epochOf(end.endOffset - 1n) !== end.epoch || end.endOffset >= upTo)
       return Buffer.alloc(0);
     const { records } = await this.#log.read({ fetchOffset: end.endOffset, upTo, maxBytes: 1 << 20 });
-    // A restored voter may have reused the epoch. Its log can then end within a batch of this one.
+    // A restored voter may have reused the epoch. Its log can then end in the middle of a batch of this log.
     const [first] = batchesIn(records);
     return first?.baseOffset === end.endOffset ? records : Buffer.alloc(0);
   }
@@ -665,7 +670,10 @@ export class Raft {
     }
   }
 
-  /** The time of RaftNode. It omits slow writes of the election state, which would use up a timeout before the request is sent. */
+  /**
+   * The clock of RaftNode. It excludes the time of slow writes of the election state. Such a write would otherwise use up the timeout of a
+   * request before the request is sent.
+   */
   #now(): number {
     return this.#clock.monotonic() - this.#stalledMs;
   }

@@ -16,7 +16,7 @@ export interface Progress {
   leaderEndAtLastFetch: bigint;
 }
 
-/** Maximum number of tracked replicas. A further replica replaces an observer. */
+/** Maximum number of tracked replicas. At this limit, a new replica evicts an observer. */
 const maxReplicas = 1000;
 /** An observer that has not fetched for this long is no longer reported by DescribeQuorum. */
 const observerTimeoutMs = 300_000;
@@ -83,8 +83,8 @@ export class ReplicaProgress {
   }
 
   /**
-   * Forgets the observer that has not fetched for the longest time. Prefers one with the id of the new replica, so that a node that invents
-   * directory ids replaces only its own entries.
+   * Evicts the observer that has not fetched for the longest time. Prefers an observer with the broker id of the new replica, so that a
+   * node that invents directory ids evicts only its own entries.
    */
   #evictObserver(newId: number, voters: readonly Voter[]): void {
     const observers = [...this.#known.values()].filter(({ replica }) => findVoter(voters, replica) === undefined);

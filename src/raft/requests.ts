@@ -74,7 +74,7 @@ function handleElectionRequest(context: RaftContext, requestId: number, request:
   const error = context.trust.admitRequest(request);
   if (error === 'INCONSISTENT_VOTER_SET') {
     context.formation.discoverNow();
-    // A denied vote is no error. AutoJoin relies on this response to find a replica that does not know the leader yet.
+    // A denied vote is not an error. AutoJoin relies on this response to find a replica that does not know the leader yet.
     respondWithoutData(context, requestId, request, request.type === 'vote' ? 'NONE' : error);
   } else if (error !== 'NONE') respondWithoutData(context, requestId, request, error);
   else if (request.type === 'vote') handleVote(context, requestId, request);
@@ -142,7 +142,8 @@ function handleFetch(context: RaftContext, leader: Leader, requestId: number, re
     respondWithoutData(context, requestId, request, 'FENCED_LEADER_EPOCH');
     return;
   }
-  // An observer cannot raise the leader's epoch. The leader serves it anyway, because it would otherwise never get records again.
+  // An observer cannot raise the leader's epoch. The leader still serves an observer in a later epoch, because that observer would
+  // otherwise never get records again.
   if (request.epoch > context.election.epoch && findVoter(context.voters.latest, request.replica) !== undefined) {
     respondWithoutData(context, requestId, request, 'UNKNOWN_LEADER_EPOCH');
     return;

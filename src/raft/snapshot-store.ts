@@ -64,8 +64,8 @@ export class SnapshotStore {
   }
 
   /**
-   * Deletes incomplete snapshots of an earlier run. Call this at startup. An earlier fsync of these files may have failed, and a later one
-   * could then succeed although some bytes are not on disk.
+   * Deletes incomplete snapshots of an earlier run. Call this at startup. An earlier fsync of these files may have failed, and a later
+   * fsync could then succeed although some bytes are not on disk.
    */
   deleteIncomplete(): void {
     for (const name of this.#disk.list(this.#directory)) if (name.endsWith('.part')) this.#disk.remove(`${this.#directory}/${name}`);
@@ -134,7 +134,8 @@ export class SnapshotStore {
   /** Writes a fetched chunk to the temporary file. */
   writeDownloadedChunk(id: SnapshotId, position: number, bytes: Buffer): void {
     const path = `${this.#path(id)}.part`;
-    // An earlier download of this snapshot may have ended meanwhile, and taken the file. This one then starts again.
+    // An earlier download of this snapshot may have completed meanwhile, and renamed or deleted the file. The current download then starts
+    // again.
     if (position > 0 && this.#disk.stat(path) === undefined) return;
     const file = this.#disk.open(path, position === 0 ? 'create' : 'write');
     try {
@@ -145,8 +146,9 @@ export class SnapshotStore {
   }
 
   /**
-   * Verifies a downloaded snapshot and renames it to its final name. Returns undefined if it is gone, or corrupt and now deleted. A follower that
-   * loses its leader and finds it again may call this method twice for the same snapshot. Both calls then return the same result.
+   * Verifies a downloaded snapshot and renames it to its final name. Returns undefined if the file is missing, or was corrupt and has been
+   * deleted. A follower that loses its leader and finds it again may call this method twice for the same snapshot. Both calls then return
+   * the same result.
    */
   completeDownload(id: SnapshotId): Promise<SnapshotContent | undefined> {
     return this.#finishing.join(() => this.#verifyDownload(id), snapshotFileName(id));

@@ -1,4 +1,4 @@
-/** The states of a Raft node, and the view of the node that its parts have. */
+/** The states of a Raft node, and the read-only view of the node that its components use. */
 import type { Address } from '#platform';
 import type { ElectionState, EpochEnd, LogView, RaftConfig, RaftRequest, RaftResponse, ReplicaKey, Voter } from './types.ts';
 import type { VoterHistory } from './voters.ts';
@@ -49,7 +49,7 @@ export interface RequestSender {
   handleFailure(request: RaftRequest, refused: boolean, to: Address): void;
 }
 
-/** The read-only part of RaftContext, which describes these members. */
+/** The read-only part of RaftContext. See RaftContext for the documentation of these members. */
 export interface NodeView {
   readonly self: Voter;
   readonly config: RaftConfig;

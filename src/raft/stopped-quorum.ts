@@ -56,8 +56,8 @@ export class StoppedQuorum {
   }
 
   /**
-   * Passes the most complete metadata log to a listener, and leaves the other logs as they are. So it also accepts the outdated
-   * directories of former brokers.
+   * Passes the most complete metadata log to a listener, and leaves the other logs unchanged. This method therefore also accepts the
+   * outdated directories of former brokers.
    * @throws like {@link open}
    */
   static async read(options: StoppedQuorumOptions, listener: RaftListener): Promise<{ readonly voterIds: readonly number[] }> {
@@ -71,7 +71,7 @@ export class StoppedQuorum {
     { platform, directories, configFor }: StoppedQuorumOptions,
     prepare: (quorum: StoppedQuorum) => Promise<void>,
   ): Promise<StoppedQuorum> {
-    // Check all first, because opening a directory changes it.
+    // Check all directories first, because opening a directory changes it.
     for (const root of directories) checkDataFormat(platform.disk, root);
     const voters: StoppedVoter[] = [];
     const quorum = new StoppedQuorum(platform, voters);
@@ -113,8 +113,8 @@ export class StoppedQuorum {
 
   /**
    * Changes the addresses of the voters in every directory, and appends metadata records. Both take effect when the brokers start. If a
-   * crash interrupts the change, the cluster can still start, and the change can be repeated.
-   * A static quorum of Apache Kafka (`controller.quorum.voters`) becomes a dynamic one, whose voters are all given directories.
+   * crash interrupts the change, the cluster can still start, and the change can be repeated. A static quorum of Apache Kafka
+   * (`controller.quorum.voters`) becomes a dynamic quorum, with all given directories as its voters.
    */
   async change(addressOf: (nodeId: number) => Address, records: readonly Buffer[] = []): Promise<void> {
     const { latest } = this.#mostComplete.raft.voters;

@@ -11,7 +11,7 @@ import { votingMembers } from './voters.ts';
  */
 export async function readStoredVoters(disk: Disk, root: string): Promise<readonly number[] | undefined> {
   const { directory, snapshot, segments } = listFiles(disk, root);
-  // The last VotersRecord is valid. If the log contains none, it is in the latest snapshot.
+  // The last VotersRecord wins. If the log contains no VotersRecord, use the one in the latest snapshot.
   const files = [segments.toReversed(), snapshot ?? []].flat();
   try {
     for (const name of files) {
@@ -25,7 +25,7 @@ export async function readStoredVoters(disk: Disk, root: string): Promise<readon
 }
 
 /**
- * Reads the metadata records of a stopped broker in the same way: those of its latest snapshot, and all later ones.
+ * Reads the metadata records of a stopped broker without changing its log: the records of the latest snapshot, and all later records.
  * @throws KafkaError, ProtocolError if a file is corrupt
  */
 export async function readStoredMetadata(disk: Disk, root: string): Promise<DeliveredSnapshot> {
@@ -43,7 +43,7 @@ export async function readStoredMetadata(disk: Disk, root: string): Promise<Deli
   return stored;
 }
 
-/** Names the latest snapshot, and the segments in ascending order. */
+/** Returns the file names of the latest snapshot, and of the segments in ascending order. */
 function listFiles(disk: Disk, root: string) {
   const directory = `${root}/${metadataTopicName}-0`;
   const names = disk.stat(directory) === undefined ? [] : disk.list(directory).sort();

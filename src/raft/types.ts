@@ -266,7 +266,7 @@ export type RaftEffect =
   | { readonly type: 'truncate'; readonly offset: bigint }
   /** Starts a flush of the log. A `flushed` event follows when the flush has ended. */
   | { readonly type: 'flush' }
-  /** Sends a request. It fails as refused if another broker than `expectedId` is at the address. */
+  /** Sends a request. If the broker at the address is not `expectedId`, the request fails like a refused connection. */
   | {
       readonly type: 'send';
       readonly requestId: number;
@@ -318,8 +318,9 @@ export interface RaftConfig {
   /** Interval of the discovery requests to each peer before the broker belongs to a cluster. */
   readonly discoveryIntervalMs: number;
   /**
-   * How long a broker that has found a majority of `--peers` waits for the silent addresses before it forms a cluster. One of them may have
-   * a cluster already. The wait restarts each time another broker is found. Infinity: a cluster forms only with all of them.
+   * How long a broker that has found a majority of `--peers` waits for the silent addresses before it forms a cluster. A broker at such an
+   * address may have a cluster already. The wait restarts each time another broker is found. With Infinity, a cluster forms only when all
+   * addresses respond.
    */
   readonly formationGraceMs: number;
   /**
@@ -327,7 +328,7 @@ export interface RaftConfig {
    * down when the cluster was formed. Operators can add more voters.
    */
   readonly maxVoters: number;
-  /** The first candidacy after a restart skips between this many epochs and twice as many; see RaftContext.nextEpoch. */
+  /** Minimum number of epochs that the first candidacy after a restart skips. It skips up to twice as many; see RaftContext.nextEpoch. */
   readonly skippedEpochs: number;
   /** Whether this node can form a new cluster. Otherwise it waits until a peer belongs to a cluster, and joins as an observer. */
   readonly formsCluster: boolean;

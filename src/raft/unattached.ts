@@ -14,7 +14,7 @@ export class Unattached implements RaftState {
   readonly #electionAt: number;
   #nextSearchAt: number;
   #searching = false;
-  /** The leader of an earlier epoch, from the last response. This node may be one of its observers. */
+  /** The leader of an earlier epoch that the last response has named. This node may be an observer of that leader. */
   #earlierLeader: Peer | undefined;
 
   constructor(context: RaftContext, votedFor: ReplicaKey | undefined, electionAt: number) {

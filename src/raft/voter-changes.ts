@@ -12,7 +12,7 @@ type Kind = 'addVoter' | 'removeVoter' | 'updateVoter';
 /** Timeout for committing the removal or update of a voter. If it expires, the leader responds with REQUEST_TIMED_OUT. */
 const changeTimeoutMs = 5000;
 
-/** The part of the leader state that changes of the voter set use. */
+/** The part of the leader state that voter changes need. */
 export interface Leadership extends RequestSender {
   readonly leader: KnownLeader;
   readonly progress: ReplicaProgress;

@@ -39,7 +39,7 @@ export class CommitWaiters {
       if (waiter.offset < highWatermark) waiter.resolve();
       else waiters[kept++] = waiter;
     }
-    // Setting the length would free the storage of the array, and the next batch would allocate it again.
+    // Use pop(), because setting the length would free the storage of the array, and the next batch would allocate it again.
     while (waiters.length > kept) waiters.pop();
   }
 

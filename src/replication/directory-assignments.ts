@@ -41,9 +41,9 @@ export class DirectoryAssignments {
   }
 
   /**
-   * Reports the data directory of a replica if the metadata does not contain it, because the controller elects no leader whose data
-   * directory is unknown. Does not report the directory of a replica that can be elected if the metadata contains a different directory. In
-   * this case, the disk was replaced, and the new log lacks records, so the replica must not be elected.
+   * Reports the data directory of a replica if the metadata lacks it, because the controller elects no leader whose data directory is
+   * unknown. Reports nothing if the replica is electable and the metadata has a different directory. In this case, the disk was replaced
+   * and the new log lacks records, so the replica must not be elected.
    * @param mayReturn whether a replica that was reported as lost can lead again: its log has records, or the topic accepts data loss
    */
   reportDirectory(topicId: string, image: PartitionImage, mayReturn: () => boolean): void {

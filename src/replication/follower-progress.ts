@@ -11,7 +11,7 @@ export class FollowerProgress {
   logStartOffset = -1n;
   /** Broker epoch in the follower's latest fetch; -1 before its first fetch. */
   brokerEpoch = -1n;
-  /** Whether the follower's latest fetch shows all records that the leader had at its previous fetch. */
+  /** Whether the follower, at its latest fetch, had all records that the leader had at the fetch before. */
   keepsPace = false;
   /** Monotonic time at which the follower last had all records of the leader. */
   #caughtUpAt: number;
@@ -50,7 +50,7 @@ export class FollowerProgress {
 
   /**
    * Called before the leader appends records at `leaderLogEndOffset`. If the follower has all earlier records, it counts as caught up at
-   * the time of the latest fetch in its fetch session. The first record of a log gives each follower the full lag time.
+   * the time of the latest fetch in its fetch session. When a log gets its first record, every follower counts as caught up at that moment.
    */
   beforeAppend(leaderLogEndOffset: bigint, now: number): void {
     if (leaderLogEndOffset === 0n) this.#caughtUpAt = now;
@@ -64,7 +64,8 @@ export class FollowerProgress {
 
   /** Milliseconds since the follower last had all records of the leader; 0 if it has them now. */
   lagMs(leaderLogEndOffset: bigint, now: number): number {
-    // An empty log needs no fetch. The followers of a large new topic may still be creating their logs.
+    // A follower of an empty log does not lag, even if it has never fetched. The followers of a large new topic may still be creating their
+    // logs.
     return this.logEndOffset >= leaderLogEndOffset || leaderLogEndOffset === 0n ? 0 : now - this.#caughtUpAt;
   }
 }

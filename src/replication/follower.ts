@@ -52,7 +52,7 @@ export class Follower {
   readonly #uncleanLeaderEpoch: number;
   /** Stays `none` until the leader responds in this epoch, because the metadata may be stale after a restart. */
   contact: Contact = 'none';
-  /** Where the leader's log ends within this log, from the first diverging response until the truncation; otherwise -1. */
+  /** The offset in this log at which the leader's log ends. Set from the first diverging response until the truncation; otherwise -1. */
   commonEndOffset = -1n;
   #hasKeptStart = false;
   readonly #uncommittedFrom: bigint | undefined;
@@ -133,9 +133,10 @@ export class Follower {
   async truncate(epochEnd: EpochEnd, { isInGap, logStartOffset }: { isInGap: boolean; logStartOffset: bigint }): Promise<void> {
     this.#assertIsFollowing();
     const log = this.#log;
-    // An empty log can diverge only in its tiered records. It has no leader epochs that tell where.
+    // An empty log can diverge only in its tiered records. Use the leader's log start offset, because this log has no leader epochs that
+    // locate the divergence.
     const offset = log.logStartOffset === log.logEndOffset ? logStartOffset : truncationOffset(log, epochEnd);
-    // The next fetch would get the same response. An error makes the fetcher back off and warn.
+    // Throw, so that the fetcher backs off and warns. Otherwise the next fetch would get the same response.
     if (offset >= log.logEndOffset)
       throw new KafkaError('OFFSET_OUT_OF_RANGE', `${log.name} diverges from its leader, but has no records to truncate`);
     const { highWatermark, config, lastEpoch = -1 } = log;
@@ -212,8 +213,8 @@ export class Follower {
   }
 
   /**
-   * Prepares for the log start offset of a leader that has only guessed it. Keeps the earlier records, and remembers the guess: this
-   * replica may lead next, and the others must then keep their earlier records too (C3).
+   * Prepares for a log start offset that the leader has only guessed. Keeps the earlier records, and remembers the guess. If this replica
+   * leads next, its followers must keep their earlier records too (C3).
    */
   async adoptGuessedStart(leaderLogStartOffset: bigint): Promise<void> {
     const { logStartOffset: from, logEndOffset } = this.#log;
@@ -248,8 +249,8 @@ export class Follower {
 }
 
 /**
- * Shortens an empty first batch so that it starts at the log end offset. In a salvaged log, one empty batch replaces all batches of a damaged
- * range. So the log of a follower can end within it.
+ * Shortens an empty first batch so that it starts at the log end offset. In a salvaged log, one empty batch replaces all batches of a
+ * damaged range. So the log of a follower can end in the middle of that batch.
  */
 function trimEmptyBatch(records: Buffer, logEndOffset: bigint): Buffer {
   if (records.length < recordBatchHeaderSize) return records;

@@ -6,9 +6,12 @@
 
 /** How long a handover refuses records before it gives up or stops waiting for other followers. */
 const maxPauseMs = 500;
-/** How long an optional handover waits for a moment in which its successor is close behind. */
+/** How long an optional handover waits for its successor to be nearly caught up. */
 const maxWaitMs = 3000;
-/** A required handover may pause for this share of the time that it has waited. So it ends even if its successor always lags. */
+/**
+ * A required handover may pause writes for this fraction of the time that it has waited. The pause grows, so the handover ends even if its
+ * successor always lags.
+ */
 const pauseShareOfWait = 0.2;
 
 /**
@@ -20,7 +23,7 @@ export type Urgency = 'optional' | 'required' | 'stop';
 
 export interface HandoverFacts {
   readonly urgency: Urgency;
-  /** For how long the successor has lacked records. */
+  /** How long the successor has lacked records. */
   readonly lagMs: number;
   /** Whether the successor has all records, and no other ISR change is pending. */
   readonly canPropose: boolean;
@@ -49,12 +52,15 @@ export class Handover {
     return this.#state;
   }
 
-  /** Whether the handover is about to end, so that a refused producer should learn of it only then. */
+  /** Whether writes are paused because the handover is about to end. A refused producer should get its error only after the handover. */
   isPausing(now: number): boolean {
     return now < this.#pauseEndsAt;
   }
 
-  /** Whether the leader must refuse records. If the controller does not respond in time, it accepts those that wait for their commit. */
+  /**
+   * Whether the leader must refuse records. If the controller does not respond in time, the leader accepts records again, but acknowledges
+   * them only after their commit.
+   */
   refusesRecords(now: number): boolean {
     return this.#state === 'draining' || this.isPausing(now);
   }

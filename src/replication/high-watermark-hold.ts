@@ -3,8 +3,8 @@ interface HeldPartition {
 }
 
 /**
- * Keeps the high watermarks of all leaders on a broker where they are, for a moment. If all brokers do so at the same time, their high
- * watermarks are those of one instant. Appends, fsyncs and replication continue.
+ * Briefly freezes the high watermarks of all leaders on a broker. If all brokers do so at the same time, their high watermarks are those of
+ * one instant. Appends, fsyncs and replication continue.
  */
 export class HighWatermarkHold {
   /** Undefined while nothing is held. */
@@ -19,7 +19,7 @@ export class HighWatermarkHold {
     return this.#deferred?.add(partition) !== undefined;
   }
 
-  /** @returns the partitions that were deferred. The caller must tell them */
+  /** @returns the partitions whose high watermarks were deferred. The caller must notify them of the release */
   release(): Iterable<HeldPartition> {
     const deferred = this.#deferred ?? [];
     this.#deferred = undefined;

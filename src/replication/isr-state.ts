@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 /** The ISR that the controller has committed, with the partition epoch of that change. */
 export interface CommittedIsr {
   readonly isr: readonly number[];
-  /** The eligible leader replicas. Only the metadata log has them, not the responses of the controller. */
+  /** The eligible leader replicas. They come only from the metadata log, because the responses of the controller lack them. */
   readonly elr?: readonly number[];
   readonly partitionEpoch: number;
 }
@@ -20,7 +20,7 @@ export interface IsrProposal {
   /** Partition epoch of the ISR that this proposal replaces. */
   readonly partitionEpoch: number;
   readonly isr: readonly InSyncReplica[];
-  /** Set if the proposal ends a handover, and keeps the ISR: the next leader, or -1 to cancel. */
+  /** Set if the proposal ends a handover instead of changing the ISR. The value is the next leader, or -1 to cancel the handover. */
   readonly successor?: number;
   /** Set if the leader steps down for a replica with a longer log. */
   readonly lacksRecords?: boolean;
@@ -44,7 +44,7 @@ export class IsrState {
     return this.#committed.isr;
   }
 
-  /** Whether the controller may elect this replica, because it must have all committed records. */
+  /** Whether the controller may elect this replica. Such a replica must have all committed records. */
   isEligible(brokerId: number): boolean {
     return this.#committed.isr.includes(brokerId) || this.#committed.elr?.includes(brokerId) === true;
   }

@@ -67,7 +67,7 @@ describe('high watermark of a leader', () => {
     expect([before, leader.committedOffset(ends, late)]).toEqual([2n, 10n]);
   });
 
-  test('followers that have not fetched a new partition begin to lag with its first record', () => {
+  test('followers that have not fetched a new partition start to lag only when the partition gets its first record', () => {
     const leader = createLeader({ isr: [1, 2, 3] });
 
     expect(leader.proposeShrinkage(log({ logEndOffset: 0n }), 10 * lagMs)).toBeUndefined();

@@ -87,7 +87,7 @@ export class Leader {
   #replacement: (InSyncReplica & { readonly at: number }) | undefined;
   /** False after the controller has rejected an ISR without this leader. */
   #mayStepDown = true;
-  /** Since when this leader has seen without a break that all its followers are silent, although the controller hears them. */
+  /** Start of the period in which all followers have been silent towards this leader, although the controller hears from them. */
   #unreachableSince: number | undefined;
   /** The metadata that asks for a handover. */
   #plan: Leadership | undefined;
@@ -129,12 +129,12 @@ export class Leader {
     return this.#isr.isr.length >= this.#context.minInsyncReplicas(this.#partition);
   }
 
-  /** The follower for which this leader is about to step down. It must keep its log, so its fetches fail. */
+  /** The follower for which this leader is about to step down. Its fetches fail, because it must not truncate its log. */
   get replacementId(): number | undefined {
     return this.#replacement?.brokerId;
   }
 
-  /** Whether {@link proposeShrinkage} suspects that no follower can connect, and should be called again soon. */
+  /** Whether {@link proposeShrinkage} suspects that no follower can connect to this leader. If so, call that method again soon. */
   get seemsUnreachable(): boolean {
     return this.#unreachableSince !== undefined;
   }
@@ -168,7 +168,8 @@ export class Leader {
 
   /** Applies the controller's response to an ISR change. @returns whether the ISR changed */
   applyAcceptedIsr(committed: CommittedIsr): boolean {
-    // The controller now rejects the proposal of a handover, however late it arrives. The metadata says whether another one is needed.
+    // With the new partition epoch, the controller rejects any late proposal of this handover. The metadata says whether another handover
+    // is needed.
     if (committed.partitionEpoch > this.partitionEpoch && this.proposal?.successor !== undefined) this.#plan = this.#handover = undefined;
     return this.#isr.applyCommittedIsr(committed);
   }
@@ -195,7 +196,7 @@ export class Leader {
    * Decides whether to step down for a follower whose log is more recent. A log that was restored from a disk snapshot lacks records, and
    * only a comparison can show that. The follower must be in the ISR or ELR, have all records of this leader, or have a high watermark
    * above this leader's log end offset.
-   * @param own where the log of this leader ended at its election. Nothing above that may be committed yet
+   * @param own the end of this leader's log at its election. No record above it may have been committed yet
    */
   considerReplacement(fetch: FollowerFetch, own: LogPosition, now: number): void {
     const { replicaId: brokerId, brokerEpoch, lastFetchedEpoch: lastEpoch, fetchOffset: logEndOffset, highWatermark = 0n } = fetch;
@@ -215,7 +216,9 @@ export class Leader {
     return undefined;
   }
 
-  /** Starts, continues or ends the handover that the metadata or a stop asks for. @returns the proposal that ends it */
+  /**
+   * Starts, continues or ends a handover that the metadata or a broker shutdown has requested. @returns the proposal that ends the handover
+   */
   advanceHandover(log: LogOffsets, hasWaitingProducers: boolean, now: number): IsrProposal | undefined {
     const urgency = this.#findUrgency();
     if (urgency === undefined) return (this.#handover = undefined);
@@ -242,7 +245,7 @@ export class Leader {
     return this.acknowledgedOffset > 0n && followers.length > 0 && followers.every((each) => each.logEndOffset < this.acknowledgedOffset);
   }
 
-  /** Whether a running follower has not shown its log yet, and is not silent either. */
+  /** Whether this leader still waits for the first fetch of a running follower that does not count as silent yet. */
   awaitsFirstFetch(now: number): boolean {
     const isAwaited = ([id, { logEndOffset }]: [number, FollowerProgress]) =>
       logEndOffset < 0n && !this.#isSilent(id, now) && this.#context.mayJoinIsr(id);
@@ -289,9 +292,8 @@ export class Leader {
   /**
    * Proposes to remove lagging followers from the ISR: those that have not caught up for replica.lag.time.max.ms. Also proposes to remove
    * followers that fetch below the high watermark. Such a follower has lost committed records, so it must not be elected as the leader.
-   *
-   * If too few replicas would remain, and the others are silent although the controller hears them, they probably cannot connect to this
-   * broker. Then the leader leaves the ISR instead. The others are still in it, so they have all committed records.
+   * The leader itself leaves the ISR instead if too few replicas would remain, and the followers are silent although the controller hears
+   * from them. These followers probably cannot connect to this broker. They are still in the ISR, so they have all committed records.
    */
   proposeShrinkage(log: LogOffsets, now: number): IsrProposal | undefined {
     const isUnreachable = this.#watchReachability(now);
@@ -342,8 +344,8 @@ export class Leader {
 
   /**
    * Whether a follower outside the ISR lacks only the latest records. Such a follower limits the high watermark. Otherwise, the high
-   * watermark could always stay ahead of the follower, which could then never join the ISR. Under load, a follower with a slow disk
-   * never reaches the high watermark. If it is needed, it only has to keep pace.
+   * watermark could always stay ahead of the follower, which could then never join the ISR. Under load, a follower with a slow disk never
+   * reaches the high watermark. If the partition needs such a follower, keeping pace with the leader is enough.
    */
   #isAboutToJoin(id: number, progress: FollowerProgress, log: LogOffsets, now: number): boolean {
     const role = this.#context.slowReplicaRole(id, this.#partition, this.isr);
@@ -357,8 +359,9 @@ export class Leader {
   }
 
   /**
-   * Whether no follower has connected for replica.lag.time.max.ms, and the followers could accept writes alone. No follower of an idle
-   * partition lags. But a transaction coordinator can be idle only because other brokers cannot connect to it.
+   * Whether no follower has connected for replica.lag.time.max.ms, and the followers could accept writes without this leader. Lag cannot
+   * show this, because the followers of an idle partition never lag. But the partition of a transaction coordinator may be idle precisely
+   * because other brokers cannot connect to it.
    */
   #watchReachability(now: number): boolean {
     const context = this.#context;
@@ -370,7 +373,8 @@ export class Leader {
       this.#unreachableSince = undefined;
       return false;
     }
-    // Watch for longer than a session. Followers then fetch again if this process was only paused, and are fenced if they are dead.
+    // Watch for longer than a broker session. In that time, followers fetch again if this process was only paused, and dead followers are
+    // fenced.
     this.#unreachableSince ??= now;
     const isConfirmed = now - this.#unreachableSince > 1.5 * context.maxSilenceMs;
     return isConfirmed && others.every((id) => this.#isSilent(id, now, context.replicaLagTimeMaxMs));

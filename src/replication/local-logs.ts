@@ -35,7 +35,7 @@ export interface LocalLogsOptions {
 export class LocalLogs {
   readonly #options: LocalLogsOptions;
   /**
-   * The replicas that any metadata image has assigned to this broker, with their topic names. Undefined when all logs of earlier runs are
+   * The replicas that any metadata image has assigned to this broker, with their topic names. Undefined once all logs of earlier runs are
    * accounted for.
    */
   #assigned: Map<string, string> | undefined = new Map();
@@ -82,7 +82,10 @@ export class LocalLogs {
     return logDirectory.createPartition(topic.name, image.partition, topic.id, config);
   }
 
-  /** A copy from Linux to a disk that ignores case merges `orders-0` and `Orders-0`, with the name of one and the topic id of the other. */
+  /**
+   * Copying from Linux to a case-insensitive disk merges `orders-0` and `Orders-0`. The result has the name of one directory and the topic
+   * id of the other.
+   */
   #assertNotMisplaced(topic: string, partition: number, metadata: MetadataImage): void {
     const topicId = this.#topicIdOf(topic, partition);
     const owner = topicId === undefined ? undefined : metadata.topics.byId(topicId);
@@ -93,7 +96,7 @@ export class LocalLogs {
     );
   }
 
-  /** Frees the name for `orders-0` if `Orders-0` was deleted or moved while this broker was down. */
+  /** Frees the directory name `orders-0` if `Orders-0` was deleted or moved while this broker was down. */
   async #removeUnassignedCollision(topic: string, partition: number, metadata: MetadataImage): Promise<void> {
     const other = this.#options.logDirectory.collidingPartition(topic, partition);
     if (other !== undefined && this.#isUnassigned(other, metadata)) await this.#removeUnassigned(other.topic, partition);

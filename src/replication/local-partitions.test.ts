@@ -15,7 +15,7 @@ test.each([
   expect(() => partitions.leader('orders', 0)).toThrow(expect.objectContaining({ errorName: expected }));
 });
 
-test('a request finds a replica only by the id of its own topic', async () => {
+test('a request finds a replica only if its topic id matches the topic of the replica', async () => {
   const { host, partitions } = await createPartitions('online');
   const partition = await host.leader();
 

@@ -7,7 +7,7 @@ type Callback = () => void;
 export class LogChanges {
   /** All callbacks, including those of followers. */
   readonly #callbacks = new Set<Callback>();
-  /** Created for the first follower, because thousands of unused partitions would need too much memory. */
+  /** Created lazily for the first follower, because a set for each of thousands of unused partitions would need too much memory. */
   #followers: Set<Callback> | undefined;
 
   /** Calls `callback` when consumers can read more records, or when records were removed. Returns a function that removes the callback. */
@@ -28,8 +28,9 @@ export class LogChanges {
   }
 
   /**
-   * Removes the callbacks of followers. Call this when the topic was deleted. The followers learn this from the metadata log. Otherwise, the
-   * deletion of a topic with thousands of partitions would fill their fetch responses with errors, and delay the records of other topics.
+   * Removes the callbacks of followers. Call this when the topic was deleted. The followers learn of the deletion from the metadata log. If
+   * they were notified here, deleting thousands of partitions would fill their fetch responses with errors, and delay the records of other
+   * topics.
    */
   removeFollowers(): void {
     for (const callback of this.#followers ?? []) this.#callbacks.delete(callback);

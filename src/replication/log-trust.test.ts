@@ -38,7 +38,7 @@ test.each([
   expect(after(story).state).toBe(state);
 });
 
-test('an empty log is unverified, and a leader cannot follow', () => {
+test('an empty log is unverified, and a leader must resign before it follows', () => {
   expect(new LogTrust(false).state).toBe('unverified');
   expect(() => after('leads, follows')).toThrow('must resign');
   expect(() => after('leads, reaches')).toThrow('C1');
@@ -50,7 +50,7 @@ test.each([
   ['follows, reaches, leads', 4, electedAt],
   ['follows, reaches, leads', 5, undefined],
   ['follows, reaches, leads, resigns, leads', 5, undefined],
-])('a log that %s steps down for records of epoch %i beyond %o', (story, epoch, position) => {
+])('a log that %s steps down for a follower with last epoch %i whose log ends after %o', (story, epoch, position) => {
   expect(after(story).positionToBeat(epoch)).toEqual(position);
 });
 
@@ -60,7 +60,7 @@ test.each([
   ['follows, catches up', 6, true, 8n],
   ['follows, catches up', 6, false, undefined],
   ['follows, reaches', 6, true, undefined],
-])('a log that %s, and follows in epoch %i (in sync: %s), is uncommitted from %s on', (story, epoch, isInSync, offset) => {
+])('a log that %s, and then follows in epoch %i (in sync: %s), is known to be uncommitted from offset %s', (story, epoch, isInSync, offset) => {
   expect(after(story).startFollowing(epoch, isInSync, 8n)).toBe(offset);
 });
 

@@ -10,13 +10,16 @@ import type { LogPosition } from '#metadata';
 
 /** `followsSinceEpoch` is the first leader epoch whose leader has responded. Missing records from that epoch on mean lag, not loss. */
 type State =
-  /** The log has records from an earlier run, and has neither led nor reached a leader since. The others may lack these records. */
+  /**
+   * The log has records from an earlier run, and this replica has neither led nor reached a leader since. The other replicas may lack these
+   * records.
+   */
   | { readonly name: 'uncompared' }
   /** The log may lack committed records. */
   | { readonly name: 'unverified'; readonly followsSinceEpoch: number }
   /** The log was elected while unverified. Until it commits a new record, it steps down for a follower with a more recent log. */
   | { readonly name: 'unverified leader'; readonly followsSinceEpoch: number; readonly electedAt: LogPosition }
-  /** The log has matched another one, and has stayed in sync since. */
+  /** The log has matched the log of another replica, and has stayed in sync since. */
   | { readonly name: 'verified' };
 
 /** A follower's progress in one leader epoch. `caught up`: it has reached the leader's high watermark at least once. */
@@ -41,7 +44,10 @@ export class LogTrust {
     return this.#state.name;
   }
 
-  /** The position that a follower's log must exceed to take over; undefined if a log with this last epoch proves no loss. */
+  /**
+   * The position that a follower's log must exceed for the follower to replace this leader. Undefined if a follower with this last epoch
+   * cannot prove that this log has lost records.
+   */
   positionToBeat(lastFetchedEpoch: number): LogPosition | undefined {
     const state = this.#state;
     return state.name === 'unverified leader' && lastFetchedEpoch < state.followsSinceEpoch ? state.electedAt : undefined;
@@ -65,8 +71,8 @@ export class LogTrust {
   }
 
   /**
-   * @returns the offset from which a record that this leader lacks was never committed; undefined without proof. The proof is that this
-   * process has seen the previous leader epoch, as its leader or as a follower that is still in sync.
+   * @returns the offset from which all records that the new leader lacks are known to be uncommitted; undefined if there is no proof. The
+   * proof is that this process took part in the previous leader epoch, as its leader or as a follower that is still in sync.
    */
   startFollowing(leaderEpoch: number, isInSync: boolean, highWatermark: bigint): bigint | undefined {
     assert(!this.#isLeader, 'a leader must resign before it follows');
@@ -77,7 +83,7 @@ export class LogTrust {
     return isInSync ? highWatermark : undefined;
   }
 
-  /** @param isEmpty two empty logs match even if both have lost their records */
+  /** @param isEmpty an empty log does not become verified, because two empty logs match even if both have lost their records */
   stopFollowing(leaderEpoch: number, contact: Contact, isEmpty = false): void {
     this.#lastRole = contact === 'caught up' ? { leaderEpoch, uncommittedFrom: 'if in sync' } : undefined;
     if (contact === 'caught up' && !isEmpty) this.#enter(verified);
@@ -102,7 +108,7 @@ export interface Divergence {
   readonly highWatermark: bigint;
   /** See {@link LogTrust.startFollowing}. */
   readonly uncommittedFrom: bigint | undefined;
-  /** Whether the leader has no batch at `offset`. It does not know where an epoch ended within such a gap. */
+  /** Whether the leader has no batch at `offset`. Within such a gap, the leader does not know where an epoch ended. */
   readonly isInGap: boolean;
   readonly isCompacted: boolean;
   /** Whether an operator has accepted a leader that lacks committed records. */
@@ -116,14 +122,17 @@ export type Resolution =
   | { readonly action: 'refuse' | 'ask again' }
   | { readonly action: 'copy again' | 'truncate'; readonly quarantines: boolean };
 
-/** Decides what a follower does with the records that its leader lacks. The high watermark is only a lower bound of the committed ones. */
+/**
+ * Decides what a follower does with the records that its leader lacks. Records above the follower's high watermark may be committed too.
+ */
 export function resolveDivergence(divergence: Divergence): Resolution {
   const { offset, highWatermark, uncommittedFrom, isInGap } = divergence;
   const isCommitted = offset < highWatermark;
-  // Without compaction, the gap is a missing segment.
+  // In a log without compaction, the gap means that a segment is missing.
   if (isCommitted && isInGap) return { action: 'copy again', quarantines: !divergence.isCompacted };
   if (isCommitted && !divergence.isLossAccepted) return { action: 'refuse' };
   if (uncommittedFrom !== undefined && offset >= uncommittedFrom) return { action: 'truncate', quarantines: false };
-  // The leader may have lost these records. Tell it once, so that it can step down. Below the high watermark, each fetch tells it.
+  // The leader may have lost these records. Fetch once more to tell the leader, so that it can step down. If the logs diverge below the
+  // high watermark, every fetch already tells the leader.
   return divergence.mayTakeOver && !isInGap && !isCommitted ? { action: 'ask again' } : { action: 'truncate', quarantines: true };
 }

@@ -262,7 +262,7 @@ describe('leadership changes', () => {
     expect(partition.leader!.progressOf(2)!.logEndOffset).toBe(1n);
   });
 
-  test('an unverified leader commits nothing new until a running follower has fetched or is silent (C1)', async () => {
+  test('an unverified leader commits no new records until each running follower has fetched or counts as silent (C1)', async () => {
     const host = await Host.start();
     const partition = host.createPartition((await host.replica()).log, { maxSilenceMs: 3000 });
     await host.finish(partition.becomeLeader({ partition: 0, leaderEpoch: 1, replicas: [nodeId, 2], isr: [nodeId], partitionEpoch: 1 }));

@@ -35,7 +35,10 @@ export interface AppendResult {
   readonly committed: Promise<void> | undefined;
 }
 
-/** Refuses records during a handover. Delay the response until `ended`, so that the producer needs only one retry, at the new leader. */
+/**
+ * Thrown when a leader refuses records during a handover. Delay the response until `ended`, so that the producer needs only one retry, at
+ * the new leader.
+ */
 export class HandoverError extends KafkaError {
   readonly ended: Promise<void> | undefined;
 
@@ -45,7 +48,7 @@ export class HandoverError extends KafkaError {
   }
 }
 
-/** What partitions with remote.storage.enable need from their broker. */
+/** The services that partitions with remote.storage.enable need from their broker. */
 export interface TieringDependencies {
   readonly storage: TieredStorage;
   /** Sends RaiseTieredStart to the controller. @throws KafkaError */
@@ -117,7 +120,7 @@ export class Partition {
     this.log.onRecordsRemoved(() => this.changes.notifyAll());
   }
 
-  /** Created for the first write, because thousands of unused partitions would need too much memory. */
+  /** Created lazily on the first write, because an instance for each of thousands of unused partitions would need too much memory. */
   #writes(): PendingWrites {
     this.#createdWrites ??= new PendingWrites(this.log);
     return this.#createdWrites;
@@ -172,7 +175,10 @@ export class Partition {
     return this.#trust.state === 'verified' ? this.highWatermark : this.log.logEndOffset;
   }
 
-  /** Whether this replica has records, but has neither led nor reached a leader since it was opened. The others may lack these records. */
+  /**
+   * Whether this replica has records, but has neither led nor reached a leader since it was opened. The other replicas may lack these
+   * records.
+   */
   get hasUncomparedRecords(): boolean {
     return this.#trust.state === 'uncompared' && (this.#following?.contact ?? 'none') === 'none';
   }
@@ -193,8 +199,8 @@ export class Partition {
   }
 
   /**
-   * The partition epoch in which the controller may take {@link logStartOffset} as the start of the tiered log; -1 if there is none. Each later
-   * DeleteRecords request increments the partition epoch first.
+   * The partition epoch in which the controller may use {@link logStartOffset} as the start of the tiered log; -1 if there is none. A later
+   * DeleteRecords request increments the partition epoch before it changes that offset.
    */
   get tieringEpoch(): number {
     return this.#tier === undefined || this.#runningDeletions > 0 ? -1 : this.#tier.partitionEpoch;
@@ -500,7 +506,7 @@ export class Partition {
     if (replacement !== undefined) this.#propose(replacement, 'a follower has records that this leader lacks');
   }
 
-  /** Starts or continues a planned change of the leader; see `handover.ts`. Call it after each event that can affect one. */
+  /** Starts or continues a planned leader change; see `handover.ts`. Call it after each event that can affect a handover. */
   advanceHandover(): void {
     const now = this.#now();
     const proposal = this.#leader?.advanceHandover(this.log, this.hasWaitingProducers, now);
@@ -512,8 +518,8 @@ export class Partition {
   }
 
   /**
-   * @returns the acks with which a batch is appended during a handover. If the controller may already have elected the successor, only a
-   * committed record is safe
+   * @returns the acks value to use for a batch during a handover. acks=1 becomes acks=all once the controller may have elected the
+   * successor, because only a committed record is then safe
    * @throws HandoverError
    */
   #admitDuring(handover: Handover, acks: number): number {
@@ -619,7 +625,8 @@ export class Partition {
     const acks = leader.handover === undefined ? requestedAcks : this.#admitDuring(leader.handover, requestedAcks);
     const readOnly = this.#host.explainReadOnly?.(this, 'append');
     if (readOnly !== undefined) throw new KafkaError('NOT_ENOUGH_REPLICAS', readOnly);
-    // Even a transaction marker would take the offset of a restored record. Producers and coordinators retry after this error.
+    // During a restore, reject all other appends: even a transaction marker would take the offset of a restored record. Producers and
+    // coordinators retry after this error.
     if (this.log.config.restoreId !== undefined && origin !== 'restore')
       throw new KafkaError('NOT_ENOUGH_REPLICAS', `topic ${this.topic} is being restored, and accepts records when the restore is done`);
     if (acks === -1 && !leader.hasEnoughReplicas) {
@@ -642,7 +649,10 @@ export class Partition {
     return { info: this.#tier === undefined ? info : { ...info, logStartOffset: this.logStartOffset }, committed };
   }
 
-  /** The controller comes first. Otherwise, a failure would leave offsets that are neither deleted, nor local, nor in the bucket. */
+  /**
+   * Raises the tiered log start offset on the controller, before any local deletion. Otherwise, a failure would leave offsets that are
+   * neither deleted, nor local, nor in the bucket.
+   */
   async #raiseTieredStart(offset: bigint, timeoutMs: number): Promise<void> {
     const { topicId, index: partition, tier, leaderEpoch = -1 } = this;
     if (tier === undefined || offset <= tier.logStartOffset) return;

@@ -10,7 +10,7 @@ export interface ReadResult<Records = Buffer> {
   readonly logStartOffset: bigint;
   /** Aborted transactions that the consumer must filter out, oldest first; null unless the isolation level is read_committed. */
   readonly abortedTransactions: AbortedTransactions | null;
-  /** Whether the result has `minBytes`, or `maxBytes` has limited it. If so, the broker responds to the fetch immediately. */
+  /** Whether the result has reached `minBytes`, or was limited by `maxBytes`. If so, the broker responds to the fetch immediately. */
   readonly isLimited: boolean;
   /** Set if the records are being downloaded from the bucket. When it resolves, `Partition.changes` has notified its watchers. */
   readonly download?: Promise<void>;
@@ -51,7 +51,7 @@ export async function readLog<Options extends FileReadOptions>(
   const { highWatermark, lastStableOffset } = log;
   const isReadCommitted = isolationLevel === 'read_committed';
   const upTo = readableUpTo(log, isolationLevel);
-  // A follower fetches again immediately, and one block of the tail cache needs no copy.
+  // Do not fill `maxBytes` for a follower. It fetches again immediately, and a single block of the tail cache needs no copy.
   const fillsMaxBytes = isolationLevel !== 'all';
   const request = {
     fetchOffset,

@@ -58,9 +58,12 @@ const noRecords = Buffer.alloc(0);
  * of partitions ten times a second while the leader is still opening them.
  */
 const maxBackoffFactor = 8;
-/** A few errors in a row are normal after a leader election. This many take about 15 s with the default backoff. */
+/**
+ * Number of consecutive errors before a warning. A few errors are normal after a leader election. This many take about 15 s with the
+ * default backoff.
+ */
 const failuresBeforeWarning = 20;
-/** Failed requests are normal until the controller has replaced a leader that is down. */
+/** Delay of the first warning. Failed requests are normal until the controller has replaced a leader that is down. */
 const firstWarningMs = 15_000;
 const warningIntervalMs = 60_000;
 
@@ -158,7 +161,7 @@ export class ReplicaFetcher {
 
   /** Flushes the logs of changed partitions and adds their new fetch positions to the next request. */
   async #updatePositions(): Promise<void> {
-    // Appends of other requests and fetches in the same turn of the event loop share the fsync.
+    // Wait for the next turn, so that the appends of other requests and fetches in this turn of the event loop share the fsync.
     if ([...this.#changed].some(isDirty)) await this.#options.clock.nextTurn();
     const changed = [...this.#changed];
     this.#changed.clear();
@@ -331,7 +334,7 @@ function fetchPositionOf(replica: Partition, follower: Follower): RequestedPosit
     partition: index,
     currentLeaderEpoch: follower.leaderEpoch,
     fetchOffset: log.logEndOffset,
-    // Local retention can empty a log whose history in the bucket still matters.
+    // Fall back to the last epoch in the bucket, because local retention can empty a log whose history still matters.
     lastFetchedEpoch: log.lastEpoch ?? replica.tier?.range?.lastEpoch ?? -1,
     logStartOffset: log.logStartOffset,
     highWatermark: log.highWatermark,

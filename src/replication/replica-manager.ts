@@ -32,7 +32,7 @@ import { TopicTraffic } from './topic-traffic.ts';
 
 const checkIntervalMs = 250;
 const drainPollMs = 2;
-/** Most repairs take less time, and need no other leader. */
+/** How long a damaged leader gets for its repair before it is reported. Most repairs take less time, and need no leader change. */
 const repairGraceMs = 3000;
 /**
  * Idle partitions are checked only in every 16th periodic check, which is every 4 s. Checking thousands of partitions each time would take
@@ -56,9 +56,9 @@ export interface ReplicaManagerOptions extends LocalLogsOptions {
   /** Id of the data directory, as registered with the controller. */
   readonly directoryId: string;
   readonly peers: ReplicationPeers;
-  /** Without it, remote.storage.enable has no effect. */
+  /** Dependencies of tiered storage. If undefined, remote.storage.enable has no effect. */
   readonly tiering?: TieringDependencies;
-  /** Without them, damaged ranges are not repaired. */
+  /** The sources for repairs. If undefined, damaged ranges are not repaired. */
   readonly copies?: CopySources;
   readonly fetcherSettings: FetcherSettings;
   readonly replicaLagTimeMaxMs: number;
@@ -106,7 +106,10 @@ export class ReplicaManager {
   readonly #timers: Timer[];
   readonly #warnings: LogLimiter;
   #image: MetadataImage | undefined;
-  /** Values of min.insync.replicas in the current image, by topic and partition. Every append and every commit needs one. */
+  /**
+   * Values of min.insync.replicas in the current image, by topic and partition. Cached, because every append and every commit needs the
+   * value.
+   */
   readonly #minimums = new Map<string, number[]>();
   #appliedOffset = -1n;
   readonly #changes = new Semaphore(1);
@@ -123,7 +126,7 @@ export class ReplicaManager {
   readonly #awaitingRecovery = new Set<Partition>();
   /** The replicas that were elected with a missing segment, in partitions with several replicas. */
   readonly #withMissingOffsets = new Set<Partition>();
-  /** The replicas that are damaged, or that the metadata calls damaged, with the monotonic time at which they were added. */
+  /** The replicas that are damaged, or that the metadata lists as damaged, with the monotonic time at which they were added. */
   readonly #damaged = new Map<Partition, number>();
   /** Monotonic time of the last fetch response from any leader. */
   #lastFetchedAt = Number.NEGATIVE_INFINITY;
@@ -209,7 +212,10 @@ export class ReplicaManager {
     });
   }
 
-  /** Lists the replicas whose damage or repair the metadata lacks. A damaged leader is listed only after it has had time for a repair. */
+  /**
+   * Lists the replicas whose damage or repair is not in the metadata yet. A damaged leader is listed only after it has had time for a
+   * repair.
+   */
   describeDamageChanges(): { topicId: string; partition: number; isDamaged: boolean }[] {
     const { clock, logDirectory, nodeId } = this.#options;
     const now = clock.monotonic();
@@ -268,8 +274,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Starts the handovers of a stop. Resolves when a controlled shutdown loses no record, when no follower fetches any more, or after
-   * `timeoutMs`. From then on, partitions with other replicas refuse records.
+   * Starts the handovers for a broker shutdown. Resolves when a controlled shutdown would lose no record, when no follower fetches any
+   * more, or after `timeoutMs`. From then on, partitions with other replicas refuse records.
    */
   async handOverAll(timeoutMs: number): Promise<void> {
     const { clock, logger } = this.#options;
@@ -553,9 +559,10 @@ export class ReplicaManager {
     this.partitions.offline.delete(key);
     const partition = this.partitions.replica(topic.name, image.partition);
     const open = partition?.topicId === topic.id ? partition : undefined;
-    // Metadata that was rolled back may never have had this replica. `removeDeletedTopics` decides on logs that this run has not used.
+    // Leave logs that this run has not used to `removeDeletedTopics`, because rolled-back metadata may never have had this replica.
     if (open === undefined && failure === undefined) return;
-    // The new replicas are copies of the leader, so they lack whatever the leader lacks.
+    // Keep the records that were never compared with the leader. The new replicas are copies of the leader, so they may lack these records
+    // too.
     if (open?.hasUncomparedRecords) {
       const reason = new KafkaError('NOT_LEADER_OR_FOLLOWER', 'the replica was moved before this broker could compare it with the leader');
       this.#assignments.stopReporting(open.topicId, open.index);

@@ -207,7 +207,7 @@ describe('corrupt replica logs (S3)', () => {
     expect(peers.assigned).toEqual([lostDirectory, own]);
   });
 
-  test('a log with a gap before its last batch leads as it is, and is replaced when another broker leads', async () => {
+  test('a replica whose log has a gap before its last batch can still lead, and its log is replaced when another broker leads', async () => {
     const host = await Host.start();
     const log = await host.finish(host.directory.createPartition('orders', 0, ordersId));
     for (const text of ['a', 'b', 'c']) {

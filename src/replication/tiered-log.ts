@@ -19,7 +19,10 @@ export interface TieredRange {
 
 /** Reads records from the bucket. All methods throw KafkaError KAFKA_STORAGE_ERROR if it is unreachable or damaged. */
 export interface TieredStorage {
-  /** Never waits. Returns a promise that resolves when it is worth trying again, or undefined if the range has no more batches. */
+  /**
+   * Reads without waiting. If the records are not ready, returns a promise that resolves when a retry is worthwhile. Returns undefined if
+   * the range has no more batches.
+   */
   read(range: TieredRange, options: ReadOptions): Pick<ReadResult, 'records' | 'abortedTransactions'> | Promise<void> | undefined;
   offsetForTimestamp(range: TieredRange, timestamp: bigint): Promise<TimestampedOffset | undefined>;
   /** The highest timestamp in the range; -1 if it is below `atLeast`. */
@@ -43,9 +46,8 @@ export interface TieredLogOptions {
 
 /**
  * The log of a partition with remote.storage.enable: the local log, and the records before it in the bucket (KIP-405).
- *
- * **Invariant: the bucket has all records from {@link logStartOffset} up to {@link localStartOffset}.** Only the controller moves the first
- * offset. Each replica moves the second one, but only over uploaded records.
+ * **Invariant: the bucket has all records from {@link logStartOffset} up to {@link localStartOffset}.** Only the controller advances
+ * `logStartOffset`. Each replica advances its own `localStartOffset`, but only past uploaded records.
  */
 export class TieredLog {
   readonly #options: TieredLogOptions;
@@ -85,7 +87,7 @@ export class TieredLog {
     return { topic, topicId: log.topicId, partition, startOffset, endOffset, lastEpoch: log.epochBeforeStart };
   }
 
-  /** Applies the metadata, or a response of the controller. Either can be the older one. */
+  /** Applies the tiering state from the metadata or from a controller response. The two can arrive in either order. */
   update({ partitionEpoch, tieredLogStartOffset }: TieringState): void {
     if (partitionEpoch >= this.#state.partitionEpoch) this.#state = { partitionEpoch, tieredLogStartOffset };
     this.#options.log.tiering = this.isTiered ? 'on' : 'starting';
@@ -95,13 +97,13 @@ export class TieredLog {
   deleteBelowStart(): void {
     const { log } = this.#options;
     const offset = minOffset(this.logStartOffset, log.highWatermark);
-    // After an error, the records are hidden anyway, and local retention deletes them.
+    // Ignore errors: the records are hidden anyway, and local retention deletes them.
     if (offset > log.logStartOffset) void log.incrementLogStartOffset(offset).catch(ignoreError);
   }
 
   /**
-   * Flushes the log of a new leader, and makes it reach the log start offset. After an unclean election it can end earlier, and its next
-   * records would count as deleted.
+   * Flushes the log of a new leader, and makes sure that it ends at or after the log start offset. After an unclean election, the log can
+   * end earlier, and its next records would then count as deleted.
    */
   async prepareToLead(): Promise<void> {
     const { log } = this.#options;
@@ -110,8 +112,8 @@ export class TieredLog {
   }
 
   /**
-   * Whether a follower must restart its log at the local start offset. Either it needs records that only the bucket has, or its records
-   * before that offset are of another history, which the local leader epochs cannot show.
+   * Whether a follower must restart its log at the local start offset. This is the case if it needs records that only the bucket has. It is
+   * also the case if its records before that offset belong to another history, which the local leader epochs cannot show.
    */
   isMovedFor(fetchOffset: bigint, lastFetchedEpoch: number): boolean {
     const { range } = this;

@@ -145,7 +145,8 @@ export class TransactionalAppends {
     { adds }: TransactionVerification,
     existing: ProducerVerification | undefined,
   ): void {
-    // The log checks a known producer. Its lowest rejected sequence may be that of a late batch, which nobody retries.
+    // Skip a known producer, because the log checks its sequence. Its lowest rejected sequence may belong to a late batch, which is never
+    // retried.
     if (this.#log.producers.get(producerId) !== undefined) return;
     // With transaction.version 2, each transaction has its own producer epoch, so its first batch in a partition has sequence 0.
     const expectedSequence = adds ? 0 : existing?.lowestSequence;

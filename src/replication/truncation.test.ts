@@ -67,14 +67,14 @@ test.each([
   { epoch: 2, offset: 9n, expected: { epoch: 2, endOffset: 8n }, because: 'the log has fewer records of the epoch' },
   { epoch: 1, offset: 5n, expected: { epoch: 1, endOffset: 4n }, because: 'the log has records of another epoch at this offset' },
   { epoch: 3, offset: 8n, expected: { epoch: 2, endOffset: 8n }, because: 'the log has no records of the epoch' },
-])('after epoch $epoch, the log of a leader diverges from offset $offset at $expected: $because', ({ epoch, offset, expected }) => {
+])('for last epoch $epoch and fetch offset $offset, the leader finds the divergence $expected: $because', ({ epoch, offset, expected }) => {
   expect(findDivergingEpoch(createReplica({ leaderEpoch: 4 }), epoch, offset)).toEqual(expected);
 });
 
 test.each([
   { replica: { leaderEpoch: 4 }, expected: 'OFFSET_OUT_OF_RANGE' },
   { replica: { following: {} }, expected: 'OFFSET_NOT_AVAILABLE' },
-])('a fetch with an epoch that a replica with $replica does not know fails with $expected', ({ replica, expected }) => {
+])('on a replica with $replica, a fetch with an unknown epoch fails with $expected', ({ replica, expected }) => {
   expect(() => findDivergingEpoch(createReplica(replica), 5, 8n)).toThrow(expect.objectContaining({ errorName: expected }));
 });
 

@@ -107,7 +107,7 @@ test('all changes of a large request are logged, in lines of less than 4 KB', ()
   expect(Math.max(...lines().map((line) => JSON.stringify(line).length))).toBeLessThan(4_000);
 });
 
-test('the count of a repeated denial is written without a further denial', async () => {
+test('the count of a repeated denial is written by a timer, even if no further denial occurs', async () => {
   const { world, audit, lines } = openAuditLog();
 
   for (let i = 0; i < 5; i++) audit.denial(denial);

@@ -7,7 +7,7 @@ import type { DecidingRule, Denial } from './standard-authorizer.ts';
 /** A client, as audit lines name it. */
 export interface AuditedClient {
   readonly principal: Principal;
-  /** IP address; undefined for requests of this broker to itself. */
+  /** Maximum length of the changes in one audit line. Further changes start a new line, because log collectors split or drop long lines. */
   readonly host: string | undefined;
 }
 
@@ -73,7 +73,7 @@ export class AuditLog {
     const client = { principal, host };
     const resourceName = shorten(fullName);
     const message = `${nameOf(client)} may not ${operation} ${resourceType} ${resourceName}`;
-    // A request can contain 100,000 names, so the fields are created only for a line.
+    // Create the fields only if a line is written, because a request can contain 100,000 names.
     this.#denials.add(userAndNetworkOf(client), {
       key: `${host} ${message}`,
       write: (repeated) => {

@@ -3,7 +3,7 @@ import { type AuditOutput, DiskError, formatAuditLine, levelsOf, type Platform }
 export interface AuditWriterOptions {
   /** `audit.log.file`; undefined or empty for the output of the process. */
   readonly path?: string | null | undefined;
-  /** Whether there are no logins, TLS or ACLs. The output then has audit lines only at the log levels info and debug. */
+  /** Whether the broker runs without logins, TLS and ACLs. The process then prints audit lines only at the log levels info and debug. */
   readonly isOpen: boolean;
 }
 
@@ -28,7 +28,7 @@ export function createAuditWriter(
   let hasFailed = false;
   return (line) => {
     try {
-      // The failed write may have left the start of a line.
+      // After a failed write, start with a line break, because the file may end with an incomplete line.
       settingsDisk.append(path, Buffer.from(`${hasFailed ? '\n' : ''}${formatAuditLine(line)}`));
       hasFailed = false;
     } catch (error) {

@@ -166,7 +166,7 @@ test('a broker that has moved to another address is accepted, because nothing re
   expect(await moved.connectTo(broker)).toBe('Broker:1');
 });
 
-test('a broker sends no request to a port that rejects the mechanism of brokers', async () => {
+test('a broker sends no request to a port that rejects the inter-broker SASL mechanism', async () => {
   const [first, second] = [await startBroker(1), await startBroker(2, { acceptsBrokers: false })];
 
   await expect(first.connectTo(second)).rejects.toThrow('this port does not accept brokers');

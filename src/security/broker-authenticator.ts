@@ -43,7 +43,7 @@ const serverKeyUsages = ['1.3.6.1.5.5.7.3.1', '2.5.29.37.0'];
 
 export interface BrokerAuthenticatorOptions extends IdentityQuestionsOptions {
   readonly log: Logger;
-  /** Names of the listeners that brokers use among themselves. No other listener offers the mechanism of brokers. */
+  /** Names of the inter-broker listeners. No other listener offers the inter-broker SASL mechanism. */
   readonly listeners: ReadonlySet<string>;
   /** Whether an SSL listener has `ssl.client.auth=none`, so that all its clients are anonymous. Default: no listener has. */
   ignoresCertificates?(listenerName: string): boolean;
@@ -54,8 +54,8 @@ export interface BrokerAuthenticatorOptions extends IdentityQuestionsOptions {
   /** The addresses in `--peers`. */
   readonly peers: readonly Address[];
   /**
-   * Whether a broker that only a call-back authenticates must have an address in `peers`, in the metadata or in the voter set. With ACLs, a client that can
-   * listen on any other address could otherwise act as a broker, and brokers have full access.
+   * Whether a broker that is authenticated only by a call-back must have an address in `peers`, in the metadata or in the voter set. Needed
+   * with ACLs: a client that can listen on any other address could otherwise act as a broker, and get full access.
    */
   readonly requiresKnownAddress?: boolean;
   /**
@@ -71,7 +71,7 @@ export interface BrokerAuthenticatorOptions extends IdentityQuestionsOptions {
   readonly admission?: Admission | undefined;
 }
 
-/** The response to a message of the mechanism of brokers. */
+/** The response to a message of the inter-broker SASL mechanism. */
 export interface BrokerResponse {
   readonly authBytes: Buffer;
   /** Set if an asserted identity still needs a login as its proof. */
@@ -106,9 +106,9 @@ export interface RequiredLogin {
 export class BrokerAuthenticator {
   readonly #options: BrokerAuthenticatorOptions;
   readonly #questions: IdentityQuestions;
-  /** Asks peers for their ids. It has its own queue, because the answers to other questions wait for it. */
+  /** Asks peers for their broker ids. These questions have their own queue, because the answers to other questions depend on them. */
   readonly #idQuestions: IdentityQuestions;
-  /** Connections that have selected the SASL mechanism of brokers. */
+  /** Connections that have selected the inter-broker SASL mechanism. */
   readonly #selected = new WeakSet<ClientConnection>();
   /** Confirmed identities, by broker id and hash of the secret. */
   readonly #confirmed = new BoundedMap<string, AssertedIdentity>(maxConfirmedIdentities);
@@ -124,7 +124,10 @@ export class BrokerAuthenticator {
     this.#idQuestions = new IdentityQuestions(options);
   }
 
-  /** Handles the mechanism in a SaslHandshake request. Returns false if it is not the mechanism of brokers, or if the listener is only for clients. */
+  /**
+   * Handles the mechanism in a SaslHandshake request. Returns false if it is not the inter-broker mechanism, or if the listener is only for
+   * clients.
+   */
   selectMechanism(mechanism: string, connection: ClientConnection): boolean {
     if (mechanism !== brokerMechanism || !this.#options.listeners.has(connection.listener.name)) return false;
     this.#selected.add(connection);
@@ -183,7 +186,8 @@ export class BrokerAuthenticator {
     const sentTo = credentials.receiverOf(secretHash);
     if (sentTo === undefined) return false;
     if ([address, ...addressesOf(brokerId)].some((known) => isSameAddress(known, sentTo))) return true;
-    // An address in `peers` may be an alias, a forwarded port or a controller listener. The operator has chosen it, so its answer counts.
+    // An address in `peers` may be an alias, a forwarded port or a controller listener. Trust the broker id that it reports, because the
+    // operator has configured the address.
     if (!peers.some((peer) => isSameAddress(peer, sentTo))) return false;
     const { answer } = await this.#idQuestions.ask({ id: 'anyone', address: sentTo });
     return answer?.brokerId === brokerId;
@@ -211,12 +215,15 @@ export class BrokerAuthenticator {
     }
     if (peerCertificate === undefined || !isForServers(peerCertificate)) return false;
     if (!usesSasl(listener)) return certificateUser !== undefined && this.#hasFullAccess(certificateUser);
-    // With SASL, Kafka ignores certificates, and does not start without a login for brokers. Only in that case does a certificate count
-    // here. Mapping rules do not apply, because they could give it the name of a user with a password.
+    // On a SASL listener, accept a certificate only if this broker has no login for it. Kafka ignores certificates there, and does not
+    // start without such a login. Do not apply mapping rules, because they could map the certificate to a user with a password.
     return !credentials.logins.has(listener.name) && superUsers?.has(`User:${peerCertificate.distinguishedName}`) === true;
   }
 
-  /** Whether a user gains no access by acting as a broker. ACLs do not count, because brokers need each other to read them. */
+  /**
+   * Whether a user already has full access, and so gains nothing by acting as a broker. ACLs do not count, because brokers must connect to
+   * each other before they can read the ACLs.
+   */
   #hasFullAccess(user: string): boolean {
     const { allowsAllUsers = false, superUsers } = this.#options;
     return allowsAllUsers || superUsers?.has(`User:${user}`) === true;
@@ -305,7 +312,9 @@ export class BrokerAuthenticator {
     return answer?.brokerId === peer.id && answer.confirmed.includes(hashSecret(secret));
   }
 
-  /** Expects a broker at an address only if the metadata or the voter set has it there. */
+  /**
+   * Returns the peer at an address. Requires the given broker id only if the metadata or the voter set lists this address for that broker.
+   */
   #peerAt(address: Address, brokerId: number): Peer {
     return { id: this.#options.addressesOf(brokerId).some((known) => isSameAddress(known, address)) ? brokerId : 'anyone', address };
   }
@@ -326,7 +335,10 @@ export class BrokerAuthenticator {
   }
 }
 
-/** Whether a server can use a certificate. A broker connects with the certificate of its listener, so it never has one only for clients. */
+/**
+ * Whether a certificate allows server authentication. A broker connects with the certificate of its listener, so it never has a client-only
+ * certificate.
+ */
 function isForServers({ x509 }: PeerCertificate): boolean {
   const usages: readonly string[] | undefined = x509.keyUsage;
   return usages === undefined || usages.some((usage) => serverKeyUsages.includes(usage));

@@ -97,7 +97,7 @@ export class BrokerCredentials implements SaslClient {
     const { listener } = decodeLoginRequest(response);
     const login = this.logins.get(listener);
     if (login === undefined) throw new KafkaError('SASL_AUTHENTICATION_FAILED', `this broker has no login for the listener ${listener}`);
-    // The other side names the listener, and may be an impostor that asks for a password which otherwise travels only encrypted.
+    // Check TLS here, because the peer names the listener. An impostor could ask for the password of a TLS listener over plaintext.
     if (login.needsTls && !usesTls)
       throw new KafkaError('SASL_AUTHENTICATION_FAILED', `this broker sends its login for the listener ${listener} only over TLS`);
     return login;

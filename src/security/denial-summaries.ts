@@ -35,9 +35,9 @@ interface Repetitions {
 }
 
 /**
- * Limits the audit lines about denied requests and failed logins, because clients retry them and could fill the disk. Each denial is in a
- * line of its own or in a count. A timer writes the counts, so they need no further denial. Each client has its own limit, so a flood does
- * not hide other clients.
+ * Limits the audit lines about denied requests and failed logins, because clients retry them and could fill the disk. Each denial is either
+ * logged or counted in a summary. A timer writes the summaries, even if no further denial occurs. Each client has its own limit, so a flood
+ * does not hide other clients.
  */
 export class DenialSummaries {
   readonly #options: DenialSummariesOptions;

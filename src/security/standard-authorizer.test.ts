@@ -132,7 +132,7 @@ describe('a client may write to at least one topic (KIP-679)', () => {
     expect(authorizer(acls).mayOnAny(alice, host, 'write', 'topic')).toBe(isAllowed);
   });
 
-  test('true if nothing needs an ACL', () => {
+  test('mayOnAny returns true without any ACL if allow.everyone.if.no.acl.found is set', () => {
     expect(authorizer([], { allowsWithoutAcls: true }).mayOnAny(alice, host, 'write', 'topic')).toBe(true);
   });
 });

@@ -31,7 +31,10 @@ export interface Denial {
  */
 export type DecidingRule = AccessControlEntry | 'super user' | 'no ACL of the resource' | 'no ACL for the client';
 
-/** Allowing one of these operations also allows the operation in the key. Denying them does not deny it. */
+/**
+ * Maps each operation to the operations that imply it. Allowing an implying operation also allows the key, but denying it does not deny the
+ * key.
+ */
 const implyingOperations: Partial<Record<AclOperation, readonly (AclOperation | 'all')[]>> = {
   describe: ['read', 'write', 'delete', 'alter'],
   'describe-configs': ['alter-configs'],
@@ -39,7 +42,10 @@ const implyingOperations: Partial<Record<AclOperation, readonly (AclOperation | 
 
 /** Maximum number of resources in the cache. Clients choose the names, so the cache must be limited. */
 const maxCachedResources = 100_000;
-/** Maximum length of a cached name: that of a topic. Names of groups can have 32,767 characters, so the cache could use up the memory. */
+/**
+ * Maximum length of a cached name, the same as for a topic name. Group names can have 32,767 characters, so caching them could use up the
+ * memory.
+ */
 const maxCachedNameLength = 249;
 
 /**
@@ -51,7 +57,10 @@ export class StandardAuthorizer implements Authorizer {
   #acls: Pick<AclImage, 'matching' | 'ofType'>;
   #clients = new Map<string, ClientDecisions>();
   #cachedResources = 0;
-  /** The client of the previous check. The partitions of a request are checked one after another, so this is usually the next one too. */
+  /**
+   * The client of the previous check. The next check is usually for the same client, because the partitions of a request are checked one
+   * after another.
+   */
   #last: { readonly principal: Principal; readonly host: string; readonly decisions: ClientDecisions } | undefined;
 
   constructor(options: StandardAuthorizerOptions) {

@@ -4,7 +4,10 @@ import { containerMemoryBytes, InvalidInputError, minBrokerMemoryBytes } from '#
 const MiB = 1024 * 1024;
 /** Memory for the process of `up` itself. */
 const supervisorBytes = 64 * MiB;
-/** With less, a heavy load leaves no room for socket buffers, or for a command that runs in the same container. */
+/**
+ * Minimum safe memory per broker. With less, a heavy load leaves no room for socket buffers, or for a command that runs in the same
+ * container.
+ */
 const safeBrokerBytes = 192 * MiB;
 
 /**

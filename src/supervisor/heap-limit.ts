@@ -5,13 +5,19 @@ import { ownCommand } from './own-command.ts';
 
 /** Share of a broker's memory for V8's heap. Buffers with requests and records are outside the heap. */
 const heapShare = 0.5;
-/** Compiled code alone can take 70 MB of the heap. So a small broker gets more than its share, as far as the rest of its memory allows. */
+/**
+ * A small broker gets more than `heapShare` for its heap, as far as the rest of its memory allows. Compiled code alone can take 70 MB of
+ * the heap.
+ */
 const smallHeap = { megabytes: 112, restMegabytes: 80 };
 /** Share of a broker's memory for one of the two semi-spaces with V8's youngest objects. V8 soon uses all of this memory. */
 const semiSpaceShare = 1 / 64;
 /** With V8's default of 32 MB, a broker needs the same CPU time, but 60 MB more memory under load, and 20 MB more after its start. */
 const maxSemiSpaceMegabytes = 8;
-/** V8's own limit, which includes the young objects, is good enough up to this share. A restart would only delay the start. */
+/**
+ * Keep V8's default heap limit, which includes the young objects, if it is at most this share of the broker's memory. A restart would only
+ * delay the start.
+ */
 const maxDefaultHeapShare = 2 / 3;
 
 /**

@@ -18,9 +18,9 @@ export type MessageToSupervisor =
 
 /** Messages from `up` to a broker. */
 export type MessageToBroker =
-  /** Shut down cleanly. A signal cannot say this on Windows, where every signal from another process kills. */
+  /** Shut down cleanly. A signal would not work on Windows, where every signal from another process kills the receiver. */
   | { readonly type: 'stop' }
-  /** `up` has finished its start, and does not print why this broker is not ready. */
+  /** `up` has already finished starting, so it does not print why this broker is not ready. */
   | { readonly type: 'restarted' }
   /** Faults that the broker applies to its own network. */
   | { readonly type: 'network'; readonly delayMs: number; readonly isIsolated: boolean }

@@ -148,7 +148,7 @@ export class SupervisedBroker {
     this.#stopping = Promise.withResolvers();
     this.#killAfter(stopTimeoutMs);
     this.#send({ type: 'stop' });
-    // A paused process would not read the message.
+    // Resume the process first, because a paused process would not read the message.
     this.#continue();
     return this.#stopping.promise;
   }
@@ -193,7 +193,7 @@ export class SupervisedBroker {
     this.#send({ type: 'faults', request, brokers: [...(await controls.list())] });
   }
 
-  /** A broker that has just started has no network faults. */
+  /** Sends the current network faults to the broker. A broker that has just started has none until it gets this message. */
   #sendNetworkFaults(): void {
     const { state, delayMs, isIsolated } = this.#faults;
     this.#send({ type: 'network', delayMs, isIsolated: isIsolated || (state === 'paused' && !canPauseProcesses) });

@@ -5,10 +5,12 @@ import type { MessageToBroker, MessageToSupervisor } from './messages.ts';
 
 /** How often a broker that has just started checks whether it is ready. */
 const readinessIntervalMs = 5;
-/** A retired broker gets ready only if the user cancels its retirement. */
+/** How often a retired broker checks its readiness. It becomes ready only if the user cancels its retirement. */
 const retiredIntervalMs = 1_000;
 
-/** The connection of a broker to the `up` process that started it. Its user can stop brokers, and cut or delay their connections. */
+/**
+ * The connection of a broker to the `up` process that started it. The user of `up` can stop brokers, and cut or delay their connections.
+ */
 export class SupervisorConnection implements ClusterControls {
   /** The network of this broker, with the faults that the user has injected. */
   readonly network: ProcessNetwork;

@@ -49,7 +49,7 @@ test('connections without a login that announce large requests reserve no memory
   expect(memory.requests.usedBytes).toBe(0);
 });
 
-test('if connections without a login exceed their budget, the largest are closed, and a slow login gets through', async () => {
+test('if connections without a login exceed their budget, the largest are closed, and a slow login still succeeds', async () => {
   const { network, requests, lines, memory, clock } = await startWithLogins();
   const client = network.accept();
   client.receive(loginFrame().subarray(0, 10));
@@ -66,7 +66,7 @@ test('if connections without a login exceed their budget, the largest are closed
   await expect.poll(() => requests).toHaveLength(1);
 });
 
-test('idle connections count too, and the oldest ones make room for a new client', async () => {
+test('idle connections count against the budget, and the oldest are evicted for a new client', async () => {
   const { network, clock, logIn } = await startWithLogins();
   const early = Array.from({ length: 100 }, () => network.accept());
   await clock.advance(100);
@@ -146,7 +146,7 @@ test('max.connections counts only clients that have logged in, and leaves room f
   expect(countOpen(clients.slice(0, 2).map(({ peer }) => peer))).toBe(2);
 });
 
-test('at max.connections.per.ip, a new connection replaces one without a login, but no client with a login', async () => {
+test('at max.connections.per.ip, a new connection evicts an unauthenticated connection, but never an authenticated one', async () => {
   const { network, logIn } = await startWithLogins({ limits: { maxConnectionsPerIp: 1 } });
   const silent = network.accept();
 

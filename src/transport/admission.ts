@@ -1,6 +1,6 @@
 /**
- * Decides which connections stay. A connection is unauthenticated until it has logged in, whatever protocol it speaks. Until then it has
- * no place under `max.connections`, its memory counts in one budget, and {@link chooseEviction} may close it to make room.
+ * Decides which connections stay open. A connection is unauthenticated until it has logged in, whatever protocol it speaks. Until then it
+ * does not count towards `max.connections`, its memory counts in one shared budget, and {@link chooseEviction} may close it to make room.
  */
 
 import { type Address, type Clock, networkOf } from '#platform';
@@ -22,8 +22,8 @@ export interface AdmittedConnection {
 }
 
 /**
- * The one rule of eviction: the connection that has held the most memory for the longest time goes first. A login or a probe is small and
- * quick, so it outlasts a flood. A flood from a few addresses evicts only its own connections, however long those of others wait.
+ * Chooses the connection to evict: the one that has held the most memory for the longest time. A login or a probe is small and quick, so it
+ * survives a flood. A flood from a few addresses evicts only its own connections, no matter how long other connections have waited.
  */
 function chooseEviction(candidates: Iterable<Admission>): Admission | undefined {
   const all = [...candidates];
@@ -40,7 +40,10 @@ function chooseEviction(candidates: Iterable<Admission>): Admission | undefined 
   return chosen;
 }
 
-/** The memory of all unauthenticated connections of a broker. Nobody waits for it, because a client could hold it forever. */
+/**
+ * The memory budget of all unauthenticated connections of a broker. It evicts connections instead of making them wait, because a client
+ * could hold its memory forever.
+ */
 export class UnauthenticatedBudget {
   readonly limitBytes: number;
   readonly #countedBytes = new Map<Admission, number>();
@@ -81,8 +84,8 @@ export interface ListenerPlacesOptions {
 }
 
 /**
- * The places of one listener under its connection limit (`max.connections`, or the limit of open files). Other brokers always get one, as
- * in Apache Kafka, so that clients cannot disconnect the brokers of a cluster from each other.
+ * The connection slots ("places") of one listener under its connection limit (`max.connections`, or the limit of open files). Other brokers
+ * always get a place, as in Apache Kafka, so that clients cannot disconnect the brokers of a cluster from each other.
  */
 export class ListenerPlaces {
   readonly options: ListenerPlacesOptions;

@@ -23,7 +23,7 @@ const connectionSetupTimeoutMs = 5_000;
  * connection that the broker is closing.
  */
 const maxIdleConnectionMs = 300_000;
-/** Age at which a connection to 'anyone' is replaced. Nothing else would show that its address was stale. */
+/** Age at which a connection to 'anyone' is replaced. Its peer is not verified, so nothing else would reveal a stale address. */
 const maxUnverifiedConnectionMs = 5_000;
 
 /** Returns the TLS settings that the port at an address may need, the most likely first. Undefined stands for plaintext. */
@@ -64,7 +64,9 @@ interface Outage {
   error: NetworkError;
 }
 
-/** The client of a broker. It takes no bare address, so every request must say which broker it is for. */
+/**
+ * The client with which a broker sends requests to other brokers. It accepts no bare address, so every request must name its target broker.
+ */
 export interface PeerClient extends Omit<BrokerClient, 'send'> {
   readonly send: <A extends Api>(to: Peer, api: A, request: RequestInput<A>, options?: SendOptions) => Promise<ResponseOf<A>>;
 }
@@ -218,7 +220,7 @@ export class BrokerClient {
         this.#connections.delete(key);
         if (!wasReady && !(error instanceof AddressError) && choices.length > 1) this.#tlsChoice.set(keyOf(address), choice + 1);
         if (wasReady || this.#isClosed) return;
-        // Each address of a name gets all TLS choices.
+        // Move on to the next IP address of a name only after all TLS choices have failed, or after an AddressError.
         if (error instanceof AddressError || choice === choices.length - 1) socket.lookup?.preferNextAddress();
         this.#startBackoff(destination, error);
         if (peer !== undefined) this.#peerProblems.failed(peer, error);

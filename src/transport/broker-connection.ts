@@ -46,7 +46,7 @@ export interface PendingRequest {
 export interface BrokerConnectionOptions {
   readonly connection: Connection;
   readonly address: Address;
-  /** Set for a connection between brokers: who must answer. */
+  /** For a connection between brokers: the broker that is expected at the other end. */
   readonly peer: Peer | undefined;
   /** The cluster to which `peer` must belong; undefined if this broker has not joined one yet. */
   readonly clusterId: string | undefined;
@@ -75,7 +75,8 @@ export interface BrokerConnectionOptions {
 }
 
 /**
- * A connection to a broker. Checks who has answered, negotiates API versions, authenticates, pipelines requests and assigns each response to its request.
+ * A connection to a broker. Verifies the broker's identity, negotiates API versions, authenticates, pipelines requests and assigns each
+ * response to its request.
  */
 export class BrokerConnection {
   /** Monotonic time of the last request. */
@@ -183,7 +184,10 @@ export class BrokerConnection {
     this.#fail(new NetworkError(code, reason));
   }
 
-  /** Between brokers, a timeout measures progress. Otherwise, a large response would never arrive over a slow link. */
+  /**
+   * Between brokers, the timeout restarts whenever part of a response arrives. Otherwise, a large response would never arrive over a slow
+   * link.
+   */
   #deadlineOf({ deadline, timeoutMs }: PendingRequest): number {
     return Math.max(deadline, this.#progressAt + timeoutMs);
   }
@@ -307,7 +311,7 @@ export class BrokerConnection {
     const isUnsupported = frame.readInt16BE(4) === unsupportedVersionCode;
     const { response } = decodeResponse(apiVersions, isUnsupported ? 0 : this.#apiVersionsVersion, frame);
     if (isUnsupported) {
-      // The next connection negotiates the versions before it logs in.
+      // The early login used outdated versions, so fail. The next connection negotiates the versions before it logs in.
       if (this.#handleLogin !== undefined) throw new Error('the broker no longer supports the API versions of its other connections');
       const lower = Math.min(highestVersion(response, apiVersions.key) ?? 0, this.#apiVersionsVersion - 1);
       if (lower < 0) throw new Error('the broker does not support ApiVersions version 0');
@@ -411,7 +415,7 @@ export class BrokerConnection {
   }
 }
 
-/** True if a broker rejects plaintext, because the port uses TLS. No Kafka response is that long. */
+/** Whether the bytes start a TLS alert, which a TLS port sends to a plaintext client. No Kafka response has such a large length prefix. */
 function isTlsAlert(bytes: Buffer): boolean {
   return bytes[0] === 0x15 && bytes[1] === 3;
 }

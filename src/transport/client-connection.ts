@@ -45,7 +45,7 @@ export interface ClientConnection {
   requests?: RequestCounts;
   /** The SASL session or certificate that has proven {@link principal}. While it is invalid, responses must not contain records. */
   login?: LiveLogin | undefined;
-  /** Resolves when the last request that later ones must not overtake has taken effect. Undefined if there is none. */
+  /** Resolves when the last order-sensitive request has taken effect. Later requests must not overtake it. Undefined if there is none. */
   pausedWork?: Promise<void> | undefined;
   readonly closed: boolean;
   /** Whether the client has closed or reset the connection before the server did. Its last requests may still be in progress. */
@@ -55,8 +55,8 @@ export interface ClientConnection {
   /** Ignores further requests, and ends the connection after the responses to the requests in progress. */
   closeAfterResponses(): void;
   /**
-   * Charges what the current request has decoded to, until the client has received the response. Call it before the request has any effect.
-   * If it returns false, drop the request and return null. The connection passes the same frame again when there is memory.
+   * Reserves memory for the decoded form of the current request, until the client has received the response. Call it before the request has
+   * any effect. If it returns false, drop the request and return null. The connection passes the same frame again when there is memory.
    */
   reserveDecoded?(bytes: number): boolean;
   /**
@@ -64,12 +64,12 @@ export interface ClientConnection {
    * frame again in a later tick, before any later request.
    */
   deferRequest?(): boolean;
-  /** Whether other clients wait for the memory from {@link reserveDecoded}. A long poll must then respond, or it loses its connection. */
+  /** Whether other clients wait for the memory from {@link reserveDecoded}. A long poll must then respond, or its connection is closed. */
   readonly blocksOthers?: boolean;
   /**
    * Reports why the caller closes this connection, in the log and in the list of clients.
    * @param kind the log has one line per kind and client address in 10 s
-   * @param reason continues "the client ...", and names a way out
+   * @param reason completes the sentence "the client ...", and says how to fix the problem
    */
   explainClose(kind: string, reason: string): void;
   /** Closes the connection immediately. */
@@ -88,7 +88,7 @@ export interface ClientConnection {
 /** Creates the signal that aborts when a connection closes. @param onClose registers a callback for that */
 export function signalOnClose(onClose: (abort: () => void) => unknown): AbortSignal {
   const closed = new AbortController();
-  // Every request in progress may wait for it.
+  // Remove the listener limit, because every request in progress may listen for this signal.
   setMaxListeners(0, closed.signal);
   onClose(() => closed.abort());
   return closed.signal;

@@ -42,8 +42,8 @@ export interface ExpiredTimeout {
 /**
  * Timeouts of a client connection: TLS handshake, login, incomplete requests, unread responses and idle time. They are checked once per
  * second, so that requests need no timers.
- *
- * All times are ages of the connection. It does not age while it is muted or the broker is stalled, because the client is not to blame.
+ * All times are measured as the age of the connection. The age does not advance while the connection is muted or the broker is stalled,
+ * because the client is not to blame.
  */
 export class ConnectionTimeouts {
   // Set these flags when the event happens. The next check stores its time, because reading the clock for each request is expensive.
@@ -84,7 +84,7 @@ export class ConnectionTimeouts {
     this.#updateTimes(now, activity);
     const { state, pendingSetup, unsentBytes, partialRequestBytes } = activity;
     const { contendedTimeoutMs, maxIdleMs } = this.#limits;
-    // Most consumers do not read while their handler runs. That may take minutes, unless it harms others.
+    // Most consumers do not read while their handler runs. Allow minutes for that, unless the unread responses block other clients.
     if (unsentBytes > 0 && this.#since(this.#lastProgressAt) >= (activity.blocksResponses ? contendedTimeoutMs : maxIdleMs)) {
       const limit = activity.blocksResponses
         ? 'while others wait for their memory (queued.max.request.bytes)'
@@ -120,7 +120,7 @@ export class ConnectionTimeouts {
     if (step === 'first byte' && this.#ageMs >= firstByteTimeoutMs)
       return expire(`sent nothing for ${firstByteTimeoutMs / 1000} s, but this listener requires TLS or a login`);
     if (this.#ageMs >= setupTimeoutMs) return expire(`did not complete its ${step} within ${setupTimeoutMs / 1000} s`);
-    // The bytes of a handshake are not visible here, so its silence cannot be measured.
+    // Skip the silence timeout during a TLS handshake, because its bytes are not visible here.
     if (step === 'TLS handshake') this.#lastActiveAt = this.#ageMs;
     if (this.#since(this.#lastActiveAt) >= setupSilenceMs)
       return expire(`has not logged in, and sent nothing for ${setupSilenceMs / 1000} s`);

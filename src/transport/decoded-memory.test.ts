@@ -32,7 +32,7 @@ async function start() {
   return { ...server, memory, connections, send, respond, startedIds: () => [...started.keys()] };
 }
 
-test('a request with long lists waits for memory, later requests of its connection wait behind it, and smaller ones of others pass', async () => {
+test('a request with long lists waits for memory and blocks its own connection, but not smaller requests of others', async () => {
   const { send, respond, startedIds, memory } = await start();
 
   send(100);
@@ -70,7 +70,7 @@ test('a client cannot release the memory of a request in progress by disconnecti
   expect([memory.decoded.usedBytes, memory.decoded.waitingCount]).toEqual([0, 0]);
 });
 
-test('a request that never ends loses its connection and its memory, but only if others wait', async () => {
+test('a request that never ends is disconnected and its memory is released, but only if others wait for the memory', async () => {
   const { send, clock, startedIds } = await start();
   const holder = send(100);
   await clock.advance(60_000);
@@ -84,7 +84,7 @@ test('a request that never ends loses its connection and its memory, but only if
   expect(startedIds()).toEqual([100, 101]);
 });
 
-test('a request whose decoding has used up the tick starts in a later one, before the next request of its connection', async () => {
+test('a request whose decoding has used up the tick starts in a later tick, before the next request of its connection', async () => {
   const events: string[] = [];
   const server = await startServer({
     onRequest: (frame, connection) => {

@@ -1,8 +1,8 @@
 import type { MemoryAccount } from './memory-account.ts';
 
 /**
- * The memory that the requests of one connection decode to. A request holds it from decoding until the client has received the response,
- * because the response has an item for each element of the request.
+ * The memory for the decoded requests of one connection. A request holds its memory from decoding until the client has received the
+ * response, because the response has an item for each element of the request.
  */
 export class DecodedMemory {
   readonly #account: MemoryAccount;
@@ -31,7 +31,9 @@ export class DecodedMemory {
     return this.#nextBytes > 0;
   }
 
-  /** Reserves memory for the next request. Returns false if the request must wait for `onReserved`. After that, it returns true. */
+  /**
+   * Reserves memory for the next request. Returns false if the request must wait for `onReserved`. A call after `onReserved` returns true.
+   */
   reserve(decodedBytes: number): boolean {
     if (this.isReserved) return true;
     const bytes = this.#account.chargeFor(decodedBytes);

@@ -15,8 +15,8 @@ export function connectionOf(socket: object): HttpConnection | undefined {
 }
 
 /**
- * A connection that speaks HTTP. It has exactly the identity that the listener has given it before its protocol was known. It does not
- * show the client's certificate, so that HTTP cannot have a rule of its own for that.
+ * A connection that speaks HTTP. It keeps the identity that the listener assigned before the protocol was known. It does not expose the
+ * client's certificate, so that HTTP cannot apply its own rules to certificates.
  */
 export class HttpConnection {
   readonly remote: Address;
@@ -26,7 +26,7 @@ export class HttpConnection {
   readonly explainClose: ClientConnection['explainClose'];
   readonly #socket: HttpSocket;
   readonly #admission: Admission;
-  /** The latest login. A proxy sends those of many users on one connection. */
+  /** The latest login. A proxy sends the logins of many users on one connection. */
   #login: LiveLogin | undefined;
   #requestBytes = 0;
   #signal: AbortSignal | undefined;

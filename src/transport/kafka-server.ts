@@ -14,7 +14,7 @@ import type { RequestHold } from './request-hold.ts';
 import { ServerConnection, type ServerConnectionOwner } from './server-connection.ts';
 
 const defaultMemoryBytes = 256 * 1024 * 1024;
-/** A connection may send these requests without a place under the connection limit, because it may belong to a broker. */
+/** These requests are allowed even above the connection limit, because the connection may turn out to belong to a broker. */
 const loginApis: ReadonlySet<number> = new Set([apiVersions.key, saslHandshake.key, saslAuthenticate.key]);
 
 /** A new connection above a rate limit. It is accepted after the delay. If there is a `refusal`, it is closed instead. */

@@ -6,7 +6,9 @@ const largeReservationBytes = 1.5 * 1024 * 1024;
 /** The size of an account, as a multiple of the share of one user. The rest has room for the largest reservation of another user. */
 export const sharesPerAccount = 1.5;
 
-/** A forgotten share still works for the requests that have it. Its user then has two shares for a while. */
+/**
+ * Maximum number of remembered shares. An evicted share still works for the requests that use it, so its user has two shares for a while.
+ */
 const maxShares = 10_000;
 
 interface WaitingReservation {
@@ -21,7 +23,7 @@ interface WaitingReservation {
 export class MemoryAccount {
   readonly limitBytes: number;
   readonly #scheduler: Scheduler | undefined;
-  /** The account of which this is a share. Otherwise this account itself. */
+  /** The parent account if this is a share; otherwise this account itself. */
   #whole: MemoryAccount = this;
   #shares: BoundedMap<string, MemoryAccount> | undefined;
   /** This account and its shares, if they have waiting reservations. In the order of their turns. */
@@ -38,8 +40,8 @@ export class MemoryAccount {
   }
 
   /**
-   * Returns the part of this account that one user may hold. Whatever the user does, the rest stays free for others: memory above the
-   * share, from {@link add}, blocks only this user.
+   * Returns the part of this account that one user may hold. The rest always stays free for other users. Memory that {@link add} counts
+   * above the share blocks only this user.
    */
   shareOf(user: string): MemoryAccount {
     this.#shares ??= new BoundedMap(maxShares);
@@ -55,7 +57,10 @@ export class MemoryAccount {
     return this.#usedBytes;
   }
 
-  /** Number of reservations that wait for this memory. For a share, those that wait only for the share of another user do not count. */
+  /**
+   * Number of reservations that wait for this memory. For a share, excludes reservations of other users that are blocked only by their own
+   * share.
+   */
   get waitingCount(): number {
     let count = 0;
     for (const account of this.#whole.#contenders)
@@ -87,8 +92,8 @@ export class MemoryAccount {
   }
 
   /**
-   * What to reserve for a request: at most half of the account. The largest requests then run one at a time, and smaller ones pass. The
-   * limits of requests bound the difference.
+   * Returns how much to reserve for a request: at most half of the account. The largest requests then run one at a time, and smaller ones
+   * can pass. The request limits bound the uncharged rest.
    */
   chargeFor(bytes: number): number {
     return Math.min(bytes, this.limitBytes / 2);
@@ -119,7 +124,7 @@ export class MemoryAccount {
     return this.#waitingLarge.size + this.#waitingSmall.size;
   }
 
-  /** Whether a waiting reservation has room in this share, so that it waits for other users. */
+  /** Whether a waiting reservation fits into this share, which means that it waits only for memory of other users. */
   get #waitsForWhole(): boolean {
     return [this.#waitingLarge, this.#waitingSmall].some(([first]) => first !== undefined && this.#fitsOwnLimit(first.bytes));
   }
@@ -129,8 +134,8 @@ export class MemoryAccount {
   }
 
   /**
-   * A reservation of more than half of the account needs only half of the account. Otherwise, the largest requests could never be read
-   * while other requests are in progress.
+   * Whether a reservation fits into this account's own limit. It is charged at most half of the account. Otherwise, the largest requests
+   * could never be read while other requests are in progress.
    */
   #fitsOwnLimit(bytes: number): boolean {
     return this.#usedBytes + this.chargeFor(bytes) <= (isLarge(bytes) ? this.limitBytes * 0.75 : this.limitBytes);

@@ -19,7 +19,7 @@ export type UserMemory = Pick<MemoryBudget, 'requests' | 'incomplete' | 'decoded
  * none of them can block the others. Clients use only their {@link MemoryAccount.shareOf share} of each, so that no user can block another.
  */
 export class MemoryBudget {
-  /** Kafka requests, until they are handled or only wait. */
+  /** Kafka requests, until they are handled or have nothing left to do but wait. */
   readonly requests: MemoryAccount;
   /** The received parts of large Kafka requests that have no reservation in `requests` yet. Nobody waits for this memory. */
   readonly incomplete: MemoryAccount;
@@ -36,7 +36,10 @@ export class MemoryBudget {
   readonly http: MemoryAccount;
   /** The connections of both protocols that have not logged in. They use no account. */
   readonly unauthenticated: UnauthenticatedBudget;
-  /** Decompression and recompression. This work holds request memory, so it must not wait for that. */
+  /**
+   * Decompression and recompression. It has its own account, because this work already holds memory of `requests` and must not wait for
+   * more of it.
+   */
   readonly decompression: MemoryAccount;
 
   /**

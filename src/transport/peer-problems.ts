@@ -3,7 +3,7 @@ import { AddressError, type Peer, unknownHostAdvice } from './peer.ts';
 
 /** A problem that has not occurred again for this long is over, or no longer matters. */
 const problemLifetimeMs = 10_000;
-/** Names and logins often fail for a moment while brokers start. They are logged only if they fail for this long. */
+/** Delay before a problem is logged, because DNS lookups and logins often fail for a moment while brokers start. */
 const warningDelayMs = 5_000;
 const maxProblems = 100;
 
@@ -29,7 +29,7 @@ export class PeerProblems {
   }
 
   connected(peer: Peer): void {
-    // A connection to anyone does not show that the address leads to the right broker.
+    // Keep a wrong-broker problem after a connection to 'anyone', which does not prove that the address leads to the right broker.
     if (peer.id !== 'anyone' || !this.#hasWrongBroker(peer)) this.#problems.delete(formatAddress(peer.address));
   }
 

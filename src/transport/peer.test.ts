@@ -123,7 +123,7 @@ test('a name that does not resolve is reported until a connection succeeds', asy
   expect(client.describePeerProblems()).toBeUndefined();
 });
 
-test('a resolver that does not answer is named, without the advice for a missing name', async () => {
+test('a DNS resolver that does not answer is reported, without the advice for an unknown host name', async () => {
   const { world, client } = await start(accepted);
   world.network.dns.setDelay(60_000, ['client']);
 

@@ -1,7 +1,10 @@
 import { type Address, formatAddress, type HostLookup, NetworkError } from '#platform';
 import type { ApiVersionsResponse } from '#protocol/apis/api-versions.ts';
 
-/** Another broker of this cluster, as the destination of a request. A connection is used only if this broker has answered on it. */
+/**
+ * Another broker of this cluster, as the destination of a request. A connection is used only after the destination broker has identified
+ * itself on it.
+ */
 export interface Peer {
   /** 'anyone' skips the check. It is only for a search among addresses whose brokers are unknown, such as those in `--peers`. */
   readonly id: number | 'anyone';

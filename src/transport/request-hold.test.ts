@@ -40,7 +40,7 @@ test('a frame to which nothing refers is freed when its request starts', async (
   expect(usedMebibytes()).toEqual([0, 0]);
 });
 
-test('a request that only waits gives back its frame and its lists, once', async () => {
+test('a request that only waits releases its frame and its decoded lists exactly once', async () => {
   const { hold, usedMebibytes, respond } = await startRequest();
   expect(usedMebibytes()).toEqual([1, 1]);
 

@@ -30,7 +30,10 @@ export class HeldRequest implements RequestHold {
   #decoded: DecodedMemory | undefined;
   #decodedBytes = 0;
 
-  /** Takes over the charges. The handler has run before, because it may ask for the frame again. So it may have given them back already. */
+  /**
+   * Takes over the memory charges of the request. The handler runs first, because it may ask for the frame again. If it has already
+   * released the memory, the release takes effect now.
+   */
   start(charge: RequestCharge): void {
     this.#requests = charge.requests;
     this.#frameBytes = charge.frameBytes;

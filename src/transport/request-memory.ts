@@ -41,7 +41,10 @@ export class RequestMemory {
     return !this.isWaiting && (this.#chargeIncomplete(frameBytes, receivedBytes) || this.#reserve(frameBytes, receivedBytes));
   }
 
-  /** Ends the wait for a reservation if incomplete requests have room again. Stalled clients would otherwise fill the queue for long. */
+  /**
+   * Ends the wait for a reservation if the account for incomplete requests has room again. Stalled clients would otherwise occupy the queue
+   * for a long time.
+   */
   reconsider(): void {
     if (this.#waiting === undefined || !this.#chargeIncomplete(this.#waiting.frameBytes, this.#waiting.receivedBytes)) return;
     this.#stopWaiting();

@@ -62,7 +62,7 @@ export class SaslLogin {
     const { client, onFailed } = this.#options;
     const { errorCode, mechanisms } = decodeResponse(saslHandshake, handshakeVersion, frame).response;
     if (errorCode !== 'NONE') {
-      // Ignore the response to a first message that is already sent.
+      // Ignore the response to the first SASL message, which may already have been sent.
       this.#handle = () => {};
       onFailed(new KafkaError(errorCode, explainHandshakeError(errorCode, client, mechanisms)));
       return;

@@ -142,7 +142,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
     });
   }
 
-  /** Starts to read. The caller must know the connection before, because the limits may close it at once. */
+  /** Starts to read. The caller must have registered the connection first, because the limits may close it at once. */
   start(): void {
     this.#updateAdmission();
     this.#connection.onData((bytes) => this.#receive(bytes));
@@ -158,7 +158,10 @@ export class ServerConnection implements ClientConnection, SlowReader {
     this.#updateAdmission();
   }
 
-  /** The user's share of the memory. It stays that of the first user, because only the anonymous connection of a broker changes its user. */
+  /**
+   * The user's share of the memory. It is not updated when the user changes, because that happens only when an anonymous connection
+   * authenticates as a broker.
+   */
   get #memory(): UserMemory {
     return (this.#userMemory ??= this.#owner.memory.ofUser(this.principal.name));
   }
@@ -244,7 +247,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
   }
 
   reserveDecoded(bytes: number): boolean {
-    // Brokers never wait, because clients wait for them. The requests of a login have no lists.
+    // Skip the reservation for brokers, because clients depend on their requests, and for login requests, which have no lists.
     if (bytes <= smallRequestBytes || this.#awaitsLogin() || this.#isBroker) return true;
     return (this.#decoded ??= new DecodedMemory(this.#memory.decoded, () => this.#process())).reserve(bytes);
   }
@@ -325,7 +328,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
 
   #countUnreadBytes(): void {
     const bytes = this.closed ? 0 : this.#unsentBytes + this.#responses.waitingBytes;
-    // Other brokers are never closed, because clients wait for them.
+    // Never close the connection of another broker, because clients depend on it.
     if (bytes === this.#unreadBytes || (bytes > 0 && this.#isBroker)) return;
     this.#unreadBytes = bytes;
     this.#owner.memory.unread.update(this, bytes);
@@ -507,7 +510,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
     }
-    // As in Kafka, a closed connection is the error for other APIs, and for acks=0.
+    // As in Kafka, report the error by closing the connection for other APIs, and for acks=0.
     const response = oversized.missingBytes === 0 ? oversized.request.response : undefined;
     this.#oversized = undefined;
     this.#timeouts.endRequest();
@@ -546,7 +549,10 @@ export class ServerConnection implements ClientConnection, SlowReader {
     this.#responses.addResponse(response);
   }
 
-  /** Hands the reservations of the current request to its hold. A small frame has none, and counts only while its request is in progress. */
+  /**
+   * Moves the memory reservations of the current request to `hold`. A small frame has no reservation, and counts only while its request is
+   * in progress.
+   */
   #charge(hold: HeldRequest, frame: Buffer, isInProgress: boolean): void {
     const reservedBytes = this.#request?.take() ?? 0;
     const decodedBytes = this.#decoded?.start() ?? 0;
@@ -630,7 +636,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
     this.#releaseReservation();
     this.#countUnsentBytes(0);
     this.#countUnreadBytes();
-    // Requests in progress keep their memory, but not for ever: a request for the controller waits even without its connection.
+    // Release the memory of requests in progress after a timeout, because a request for the controller keeps waiting after its connection
+    // has closed.
     if (this.#decoded?.close()) this.#owner.clock.after(this.#limits.contendedTimeoutMs, () => this.#decoded!.releaseAll());
     for (const callback of this.#closeCallbacks) callback();
     this.#closeCallbacks.clear();

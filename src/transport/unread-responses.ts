@@ -4,7 +4,10 @@ export interface SlowReader {
   closeUnread(heldBytes: number): void;
 }
 
-/** Limits the memory of unread responses by closing connections. Nobody waits for this memory, because a client could hold it forever. */
+/**
+ * Limits the memory of unread responses by closing connections. It never makes other clients wait for this memory, because a client could
+ * hold it forever.
+ */
 export class UnreadResponses {
   readonly #limitBytes: number;
   /** The oldest comes first. */

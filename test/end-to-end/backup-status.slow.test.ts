@@ -44,7 +44,7 @@ beforeAll(async () => {
 }, 60_000);
 afterAll(() => cluster?.[Symbol.asyncDispose]());
 
-test('an idle cluster stays current, although its newest restore point grows old', async () => {
+test('the backup of an idle cluster stays current, although its newest restore point grows old', async () => {
   const status = await eventually(readStatus, ({ state, latestPointMs }) => state === 'current' && latestPointMs! < Date.now() - 1700);
 
   expect(status).toMatchObject({ bucket: 'memory:', problem: null, damage: [], maxAgeMs: 1600 });
@@ -88,7 +88,7 @@ test('a new controller that cannot use the bucket still knows the restore points
   await untilState('current');
 }, 40_000);
 
-test('a lost pack makes the backup damaged', async () => {
+test('after a pack is lost, the backup is reported as damaged', async () => {
   const [pack] = [...store.objects].find(([name, { length }]) => name.startsWith('packs/') && length > 50_000)!;
 
   store.objects.delete(pack);

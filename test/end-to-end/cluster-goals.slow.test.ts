@@ -14,7 +14,9 @@ const argsOf = (command: string, broker = 1) => [...command.split(' '), `--meta=
 const run = (command: string) => runInProcess(argsOf(command));
 const status = async () => JSON.parse((await run('cluster status --json')).output);
 
-test('a retirement survives Ctrl-C, can be cancelled, and is watched after its broker has stopped', { timeout: 120_000 }, async () => {
+test('a retirement survives Ctrl-C, can be cancelled, and can still be watched after its broker has stopped', {
+  timeout: 120_000,
+}, async () => {
   for (const partition of [0, 1, 2, 3])
     for (let count = 0; count < 4; count++) await cluster.produce('orders', { partition, value: 'x'.repeat(900_000) });
   expect(await run('cluster unregister 4')).toMatchObject({ code: 1, errors: expect.stringMatching(/Broker 4 still has \d+ replicas/) });

@@ -183,7 +183,7 @@ test('a crash between the two mechanisms of a user does not look like a removal'
   expect(cluster.metadata.scramCredentials.of('erin')!.size).toBe(2);
 });
 
-test('a removed ACL stays removed until the advice is followed, and an ACL that is declared later is added', async () => {
+test('a removed ACL stays removed until the user follows the printed advice, and an ACL declared later is added', async () => {
   const aclOf = (topic: string) => ({ user: 'User:fred', topic, allow: 'read' as const });
   const topics = () =>
     cluster.metadata.acls.all().flatMap(({ principal, resourceName }) => (principal === 'User:fred' ? resourceName : []));

@@ -37,7 +37,9 @@ async function powerShell(script: string): Promise<string> {
 
 const examples = codeBlocksOf('docs/systems.md').filter(({ language }) => language === 'powershell');
 
-test.each(examples)('the PowerShell example in line $line prints its comments', { timeout: 90_000 }, async ({ code }) => {
+test.each(examples)('the PowerShell example in line $line prints the output that its comments show', { timeout: 90_000 }, async ({
+  code,
+}) => {
   const shown = [...code.matchAll(/^# (.*\n)/gm)].map(([, line]) => line).join('');
   // `...` stands for text that differs each time.
   const pattern = shown.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&').replaceAll('\\.\\.\\.', '.+');

@@ -87,7 +87,7 @@ test('an abort that loses the race against a commit does not report success', as
   await expect(abortTransaction(cluster, 'race')).rejects.toThrow('may be committed');
 });
 
-test('a running transaction does not hang, and gets no marker', async () => {
+test('a running transaction is not reported as hanging, and gets no marker', async () => {
   await createTopic('running');
   const transaction = await openTransaction(brokers, 'runner', 'running');
 
@@ -98,7 +98,7 @@ test('a running transaction does not hang, and gets no marker', async () => {
   await transaction.commit();
 });
 
-test('a transaction that commits during the search does not hang', async () => {
+test('a transaction that commits during the search is not reported as hanging', async () => {
   await createTopic('quick');
   const transaction = await openTransaction(brokers, 'quick', 'quick');
   const cluster = intercept(async (name) => {
@@ -153,7 +153,7 @@ test('`doctor` and `find-hanging` find the transaction of an unknown producer, a
   expect(await (await fetch(brokers.url(0, '/v1/topics/orphan/records?from=earliest'))).json()).toMatchObject({ records: [] });
 });
 
-test('the abort of a late write fences its producer first, so that the marker cannot split its next transaction', async () => {
+test("aborting a late write fences the producer first, so that the marker cannot split the producer's next transaction", async () => {
   await Promise.all(['late', 'next'].map(createTopic));
   const transaction = await openTransaction(brokers, 'late', 'next');
   const { producerId, producerEpoch } = await api.getTransaction({ transactionalId: 'late' });

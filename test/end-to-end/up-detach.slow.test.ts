@@ -102,7 +102,7 @@ test('`down` stops an `up` in the foreground', async () => {
   expect(await up.ended).toBe(0);
 });
 
-test('after kill -9 of `up`, `down` waits for its broker, and spares a process with the same id', async () => {
+test('after kill -9 of `up`, `down` waits for the broker, and does not kill an unrelated process with the same pid', async () => {
   await detach();
   const [up, broker] = [holderPid('.up'), holderPid('1')];
   const unrelated = spawn('sleep', ['600']);

@@ -33,7 +33,7 @@ function createHistory() {
   return { history, traffic, produce, write, advance, sample };
 }
 
-test('each sample has the rates and latencies of its own time', () => {
+test('each sample has the rates and latencies of its own interval', () => {
   const { history, produce, write, sample } = createHistory();
   write('orders', 50);
   for (let count = 0; count < 100; count++) produce.observe(count < 90 ? 0.9 : 90);

@@ -5,7 +5,7 @@ import type { TopicTraffic } from '#replication';
 import { schemasTopic } from '#schemas/model/subjects.ts';
 import { Series } from './series.ts';
 
-/** With this many topics, their samples take 220 KB. */
+/** The samples of this many topics take 220 KB. */
 export const maxTopicsWithHistory = 50;
 /** Minimum interval for a rate. Shorter intervals are too noisy. */
 const minSampleMs = 1_000;
@@ -23,7 +23,7 @@ export interface BrokerCounters {
   /** Undefined before the first request. */
   readonly produceLatencies: readonly number[] | undefined;
   readonly fetchLatencies: readonly number[] | undefined;
-  /** A topic that is created again has a new object. */
+  /** A recreated topic gets a new Traffic object. */
   readonly traffic: ReadonlyMap<string, Traffic>;
 }
 
@@ -37,7 +37,7 @@ interface Sample {
 
 interface TrackedTopic {
   readonly amounts: Record<keyof Amounts, Series>;
-  /** Bytes of recent samples. Each sample counts 1 % less than the next one. */
+  /** Weighted sum of the bytes in recent samples. Each sample counts 1 % less than the next one. */
   weight: number;
 }
 
@@ -149,7 +149,7 @@ export class BrokerHistory {
 /** Names of the topics with the most bytes, without internal ones. */
 function busiest(topics: ReadonlyMap<string, Amounts>): string[] {
   const names: string[] = [];
-  // Sorting only numbers is several times faster with 10,000 topics.
+  // Sort a plain array of numbers, because that is several times faster with 10,000 topics.
   const sizes = new Float64Array(topics.size);
   for (const [topic, amounts] of topics)
     if (!isInternalTopic(topic) && topic !== schemasTopic) sizes[names.push(topic) - 1] = bytesOf(amounts);

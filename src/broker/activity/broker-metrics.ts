@@ -26,7 +26,7 @@ export function readBrokerMetrics({ services, requestTimes, connections: { kafka
   };
 }
 
-/** Reads what the history of a broker needs. CPU time and memory differ between runs, so they must only end up in reports. */
+/** Reads the counters for the history of a broker. Use CPU time and memory only in reports, because they differ between runs. */
 export function readBrokerCounters(telemetry: Telemetry): BrokerCounters {
   const { cpuSeconds, memory, connections, requests } = readBrokerMetrics(telemetry);
   const latenciesOf = (name: string) => requests.find(({ api, source }) => api === name && source === 'client')?.latencies;

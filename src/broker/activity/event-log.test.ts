@@ -40,7 +40,7 @@ test('events are kept only from the first read until a minute after the last one
   expect(texts()).toEqual([]);
 });
 
-test('leader changes of many partitions are one event, which only the new leader keeps', async () => {
+test('leader changes of many partitions count as one event, which only the new leader stores', async () => {
   const { log, texts } = startLog();
   texts();
 

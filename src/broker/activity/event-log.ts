@@ -14,8 +14,8 @@ export interface EventLogOptions {
 }
 
 /**
- * The latest events of this broker. Each event is kept by one broker only: the new leader or controller, the coordinator of the group, and
- * the active controller for all others. Keeps nothing unless someone has read the events within the last minute.
+ * The latest events of this broker. Only one broker stores each event: the new leader or controller, or the coordinator of the group. The
+ * active controller stores all other events. Stores nothing unless someone has read the events within the last minute.
  */
 export class EventLog {
   readonly #options: EventLogOptions;

@@ -214,7 +214,7 @@ test.each([
   }
 });
 
-test('a crash loop is stuck whether or not a consumer is in the group, until one gets past the offset', () => {
+test('a partition whose consumers are in a crash loop is stuck, even between restarts, until the offset advances', () => {
   const coordinator = new Coordinator();
   const restart = (owner: string | null) => {
     for (const members of [1, 0]) coordinator.rebalance(members);
@@ -234,7 +234,7 @@ test('neither a growing group nor the restarts of another member make a partitio
   }
 });
 
-test('a new coordinator continues with its copy of the facts', () => {
+test("a new coordinator continues from its copy of the previous coordinator's facts", () => {
   const coordinator = new Coordinator();
   coordinator.sample(5, { fetches: [away] });
   const copies = coordinator.histories.groupsThatWait().map((groupId) => coordinator.histories.describe(groupId, 0)!);
@@ -257,7 +257,7 @@ test('the history keeps the last hour, and has no lag before the first commit', 
   expect([samples.length, samples.at(-1), partitions[0]!.lags.length]).toEqual([maxSamples, { ageMs: 0, lag: 499 }, 30]);
 });
 
-test('the last commit of a member that leaves does not count as a reader without membership', () => {
+test('the last commit of a leaving member is not mistaken for a commit of a non-member', () => {
   const coordinator = new Coordinator();
   coordinator.sample(1, {});
 
@@ -265,7 +265,7 @@ test('the last commit of a member that leaves does not count as a reader without
   expect(coordinator.sample(1, { offset: 7, owner: null })).not.toContain('no-members');
 });
 
-test('members that join together count as one rebalance, a last leave as none, and a group that has moved is forgotten', () => {
+test('concurrent joins count as one rebalance, the leave of the last member as none, and a moved group is forgotten', () => {
   const coordinator = new Coordinator();
   for (const members of [1, 2, 3]) coordinator.rebalance(members);
   coordinator.sample(1, {});

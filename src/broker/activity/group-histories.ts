@@ -5,15 +5,15 @@ import type { GroupHistory, PartitionFacts } from '#protocol/extensions/group-hi
 import { type Interval, nextFacts, type PartitionSample } from './partition-facts.ts';
 import { Series } from './series.ts';
 
-/** With this many groups, their lags of an hour take 1.5 MB. */
+/** One hour of lag samples for this many groups takes 1.5 MB. */
 export const maxGroupsWithHistory = 1_000;
-/** Members that start together cause one rebalance each. They count as one. */
+/** Rebalances within this time count as one, because members that start together each cause a rebalance. */
 const minRebalanceGapMs = 5_000;
 const maxRebalances = 30;
 const maxRebalanceAgeMs = 15 * 60_000;
 /** A reader without membership counts as active for this long after its last commit. Flink commits at each checkpoint. */
 const readerTimeoutMs = 3 * 60_000;
-/** A copy from another coordinator has to last for an election, and for the loading of the groups. */
+/** Maximum age of a history copied from another coordinator. It must cover an election and the loading of the groups. */
 const maxCopyAgeMs = 2 * 60_000;
 
 type Membership = Pick<GroupHistory, 'awaitedMembers' | 'subscriptions'>;
@@ -46,8 +46,8 @@ interface Rebalances {
 }
 
 /**
- * The last hour of the groups that this broker coordinates. It is only in memory. So that an answer survives a failover, it also has
- * copies of the newest facts of other coordinators.
+ * The last hour of the groups that this broker coordinates. It is only in memory. It also holds copies of the newest facts of other
+ * coordinators, so that these facts survive a failover.
  */
 export class GroupHistories {
   readonly #clock: Pick<Clock, 'monotonic'>;
@@ -112,7 +112,7 @@ export class GroupHistories {
     this.#copies.set(brokerId, { at, groups });
   }
 
-  /** The groups whose facts a new coordinator would miss. */
+  /** Ids of the groups that have waiting records. A new coordinator needs the facts of these groups. */
   groupsThatWait(): string[] {
     return [...this.#groups].flatMap(([groupId, { partitions }]) => (partitions.some(({ waitingMs }) => waitingMs >= 0) ? [groupId] : []));
   }
@@ -192,7 +192,7 @@ function addSample(
   group.partitions = partitions.map((sample) => nextFacts(before.get(nameOf(sample.measured)), sample, interval));
   const committed = group.partitions.filter(({ isCommitted }) => isCommitted);
   const hasAdvanced = committed.some((facts) => facts.offset > (before.get(nameOf(facts))?.offset ?? facts.offset));
-  // A member that comes and goes between two samples also commits.
+  // Require an interval without rebalances, because a member that joins and leaves between two samples also commits.
   if (hasAdvanced && !hasMembers && !group.hadMembers && interval.rebalances === 0) group.readWithoutMembersAt = now;
   if (hasMembers) group.readWithoutMembersAt = Number.NEGATIVE_INFINITY;
   group.lags.add(committed.length === 0 ? Number.NaN : committed.reduce((sum, { lags }) => sum + lags.at(-1)!, 0));

@@ -78,7 +78,7 @@ export class HistorySampler {
     }
   }
 
-  /** Copies the facts of the coordinators whose place this broker can take. */
+  /** Copies the group histories from each coordinator that this broker could replace in a failover. */
   async #copyHistories(cluster: Cluster): Promise<void> {
     const { image, nodeId } = this.#options.telemetry.services;
     const partitions = image.topics.byName('__consumer_offsets')?.partitions ?? [];
@@ -93,7 +93,7 @@ export class HistorySampler {
     );
   }
 
-  /** Joins the lists of the brokers that respond. */
+  /** Concatenates the reports of the brokers that respond. */
   async #readReports<Name extends 'throttled' | 'shareGroups'>(
     brokerIds: readonly number[],
     name: Name,

@@ -13,7 +13,7 @@ export type Owner = Omit<NonNullable<PartitionFacts['owner']>, 'isPresent'>;
 export interface MatchingFetch {
   readonly firstOffset: bigint;
   readonly offset: bigint;
-  /** The consumer has received no record from here on. */
+  /** The consumer has received no record at or above this offset. */
   readonly limit: bigint;
   readonly ageMs: number;
   /** Time since the connection should have fetched any partition again. */
@@ -84,7 +84,7 @@ export function nextFacts(previous: PartitionFacts | undefined, sample: Partitio
   };
 }
 
-/** Keeps the ends that the group has not reached, and the one before them. */
+/** Keeps the sampled log end offsets that the group has not reached, plus the last one that it has reached. */
 function endsOf(previous: PartitionFacts | undefined, logEndOffset: bigint | null, offset: bigint, { elapsedMs }: Interval) {
   const earlier = (previous?.ends ?? []).map((end) => ({ offset: end.offset, ageMs: end.ageMs + elapsedMs }));
   if (logEndOffset === null) return earlier;
@@ -98,14 +98,17 @@ function endsOf(previous: PartitionFacts | undefined, logEndOffset: bigint | nul
   );
 }
 
-/** A rebalance neither adds to this time nor ends it. */
+/** A rebalance neither increases nor resets the time for which the partition is unassigned. */
 function unassignedTimeOf(same: PartitionFacts | undefined, { isUnassigned, owner }: PartitionSample, { elapsedMs }: Interval): number {
   const earlierMs = same?.unassignedMs ?? -1;
   if (isUnassigned) return earlierMs < 0 ? 0 : earlierMs + elapsedMs;
   return owner === undefined ? earlierMs : -1;
 }
 
-/** Without a commit, only its first fetch shows where a consumer has started. What arrives later waits for it in any case. */
+/**
+ * Estimates the start offset of a consumer without a commit. Only its first fetch shows where it has started. Records that arrive later
+ * count as unread in any case.
+ */
 function startOffsetOf(same: PartitionFacts | undefined, { fetches, measured, isUnassigned }: PartitionSample): bigint {
   if (same !== undefined && same.waitingMs > 0) return same.offset;
   if (isUnassigned && !same?.owner) return measured.logStartOffset ?? -1n;
@@ -119,7 +122,7 @@ function countUnread({ measured, shareLag }: PartitionSample, offset: bigint, is
   return Math.max(0, Number((isMeasured ? measured.lag : null) ?? shareLag ?? measured.logEndOffset - offset));
 }
 
-/** Remembers what follows the offset, because nobody can look any more when retention has deleted it. */
+/** Remembers whether a record follows the offset, because that cannot be checked after retention has deleted the records. */
 function firstUnreadOf(same: PartitionFacts | undefined, { firstUnreadOffset, lastStableOffset, logStartOffset }: Lag, offset: bigint) {
   if (same === undefined) return { emptyUpTo: offset, hasSeenRecord: false };
   const { emptyUpTo, hasSeenRecord } = same;
@@ -127,7 +130,10 @@ function firstUnreadOf(same: PartitionFacts | undefined, { firstUnreadOffset, la
   return { emptyUpTo: firstUnreadOffset, hasSeenRecord: firstUnreadOffset < lastStableOffset! };
 }
 
-/** Other groups can read the partition with the same client id. So a fetch counts only if all candidates tell the same story. */
+/**
+ * Finds the last fetch of the owner. A fetch counts only if all candidates agree, because other groups can read the partition with the same
+ * client id.
+ */
 function lastFetchOf(same: PartitionFacts, { fetches, owner, measured }: PartitionSample, offset: bigint, { elapsedMs }: Interval) {
   const isSameOwner = owner === undefined || owner.memberId === same.owner?.memberId;
   if (fetches === undefined) return isSameOwner ? same.fetch : null;
@@ -139,7 +145,7 @@ function lastFetchOf(same: PartitionFacts, { fetches, owner, measured }: Partiti
       // A fetch session does not read a partition again until it has new records.
       ageMs: Math.min(each.ageMs, each.limit === each.offset && each.offset >= (measured.logEndOffset ?? 0n) ? each.idleMs : each.ageMs),
     }));
-  // A new leader has not heard of a consumer that has stayed away since before the election.
+  // Keep the previous fetch, because a new leader knows nothing of a consumer that last fetched before the election.
   if (candidates.length === 0) return owner && isSameOwner && same.fetch ? { ...same.fetch, ageMs: same.fetch.ageMs + elapsedMs } : null;
   // A consumer that was removed from its group has stopped fetching.
   const away = candidates.filter(({ ageMs }) => ageMs >= awayAfterMs);
@@ -148,7 +154,10 @@ function lastFetchOf(same: PartitionFacts, { fetches, owner, measured }: Partiti
   return stories.size === 1 ? likely.reduce((newest, each) => (each.ageMs < newest.ageMs ? each : newest)) : null;
 }
 
-/** A consumer that hangs is removed from its group after a timeout. It still has the records, and keeps its connection. */
+/**
+ * Finds the owner of a partition. A hung consumer still counts after its group has removed it, because it has the records and keeps its
+ * connection.
+ */
 function ownerOf(
   previous: PartitionFacts | undefined,
   { owner, isUnassigned }: PartitionSample,
@@ -173,7 +182,7 @@ function waitOf(
 ) {
   if (same === undefined || same.waitingMs < 0 || !(isWaiting || isUnknown))
     return { waitingMs: isWaiting ? 0 : -1, ownedMs: 0, restarts: 0, lastRestartAgeMs: 0 };
-  // Nobody can read a partition without a leader, so that time is not held against the consumers.
+  // Do not count the time without a leader as waiting time, because no consumer can read the partition then.
   const elapsedMs = isUnknown ? 0 : interval.elapsedMs;
   const isNewOwner = owner?.memberId !== same.owner?.memberId;
   // A successor can join long before the session of a crashed owner expires. A static member even gets a new id without a rebalance.

@@ -110,7 +110,7 @@ function joinRows(committed: readonly Row[], owners: Iterable<OwnedPartition>, e
   };
   for (const { owner, ...place } of owners) Object.assign(rowOf(place), { owner, isUnassigned: owner === undefined });
   for (const facts of earlier) {
-    // A consumer that crashes before its first commit is mostly not in the group.
+    // Keep a partition without a commit for a while, because a consumer in a crash loop is outside the group most of the time.
     const isAwaited =
       facts.waitingMs >= 0 && facts.isSubscribed && (facts.owner?.isPresent || facts.lastRestartAgeMs < forgetUncommittedMs);
     if (rows.has(nameOf(facts)) || (!facts.isCommitted && isAwaited)) rowOf(facts).previous = facts;
@@ -118,7 +118,7 @@ function joinRows(committed: readonly Row[], owners: Iterable<OwnedPartition>, e
   return [...rows.values()];
 }
 
-/** Asks the leaders who has fetched these partitions, and finds the connections with the client id and the address of each owner. */
+/** Asks the leaders which connections have fetched these partitions, and matches them to each owner by client id and address. */
 async function readFetches(rows: readonly Row[], { image, readReport }: SampleSources): Promise<Map<Row, MatchingFetch[]>> {
   const found = new Map<Row, MatchingFetch[]>();
   const byLeader = Map.groupBy(rows, ({ topic, partition }) => image.topics.byName(topic)!.partitions[partition]!.leader);

@@ -53,7 +53,7 @@ const authorizeByApi = new Map<number, Authorize<Api>>([
     const byId = split(topics, ({ name, topicId }) => {
       if (name !== null && topicId !== zeroUuid) return true; // The controller rejects a topic with both without looking it up.
       const known = name ?? image.topics.byId(topicId)?.name;
-      // This broker may not know a new topic yet. Without its name, only the access to the cluster can be checked.
+      // This broker may not know a new topic yet. Without the topic name, it can check only the access to the cluster.
       return known === undefined ? context.caller.mayAsFilter('delete', 'cluster') : mayDelete(known, context);
     });
     return {

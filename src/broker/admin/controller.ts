@@ -20,8 +20,8 @@ const maxChangedItems = 10_000;
 const unlimitedApis: ReadonlySet<number> = new Set([electLeaders.key, listPartitionReassignments.key]);
 
 /**
- * The APIs to which the quota `controller_mutation_rate` applies. Since these versions, clients get THROTTLING_QUOTA_EXCEEDED. Older clients
- * are only throttled.
+ * The APIs to which the quota `controller_mutation_rate` applies, each with the first version that gets THROTTLING_QUOTA_EXCEEDED. Older
+ * clients are only throttled.
  */
 const strictQuotaVersions: ReadonlyMap<number, number> = new Map([
   [createTopics.key, 6],

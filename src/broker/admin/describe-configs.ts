@@ -53,7 +53,7 @@ function describeResource(
   dependencies: AdminDependencies,
 ): ResourceResponse {
   try {
-    // Each reader of a topic needs its schema context. Apache Kafka has no such config.
+    // DESCRIBE is enough to read the schema context, because every reader of a topic needs it. Apache Kafka has no such config.
     const isOnlyContext = requested.configurationKeys?.length === 1 && requested.configurationKeys[0] === topicContextConfig;
     caller.authorize(isOnlyContext ? 'describe' : 'describe-configs', configAccessResource(requested));
     const wanted =

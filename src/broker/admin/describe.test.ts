@@ -39,7 +39,7 @@ describe('DescribeCluster', () => {
     ]);
   });
 
-  test('DescribeCluster for controllers returns the voters, also those that are no brokers', async () => {
+  test('DescribeCluster for controllers returns the voters, including those that are not brokers', async () => {
     const voters = [1, 9].map((id) => ({ id, address: { host: 'controller', port: 9090 + id } }));
     const broker = await TestBroker.start({ raft: { voters } });
     broker.controllerId = 9;

@@ -41,16 +41,15 @@ export interface BackupMonitorOptions {
   readonly location: string | undefined;
   /** Undefined unless this broker runs the uploader. */
   readonly uploaderStatus: () => UploaderStatus | undefined;
-  /** Why this broker cannot read what the controller has uploaded, or accepts no records. The subject of the sentence is missing. */
+  /** Why this broker cannot read what the controller has uploaded, or accepts no records. The text is a sentence without its subject. */
   readonly ownProblem: () => string | undefined;
   readonly readBacklog: (brokerId: number) => Promise<BackupBacklog>;
 }
 
 /**
- * Decides whether the backup is current, for DescribeBackup, the verdict on health and the metrics.
- *
- * Each broker with a bucket asks the controller regularly. So it can warn about its own disk. As a new controller, it also still knows the
- * restore points while the bucket is unreachable.
+ * Decides whether the backup is current, for DescribeBackup, the health check and the metrics.
+ * Each broker with a bucket polls the controller, so that it can warn about its own disk. If the broker becomes the controller, it then
+ * knows the restore points even while the bucket is unreachable.
  */
 export class BackupMonitor {
   readonly #options: BackupMonitorOptions;
@@ -168,7 +167,7 @@ export class BackupMonitor {
     const { state, ageMs } = this.summarize();
     const warnAt = this.#warnAt;
     this.#warnAt = state === 'stale' ? (warnAt ?? clock.monotonic()) : undefined;
-    // A cluster that has just started is stale for a moment, so only the second check warns.
+    // Warn only at the second check, because the backup of a cluster that has just started is stale for a moment.
     if (state !== 'stale' || warnAt === undefined || clock.monotonic() < warnAt) return;
     this.#warnAt = clock.monotonic() + forecastLogIntervalMs;
     const { pendingBytes, diskFullInMs } = await this.measureBacklog();
@@ -176,7 +175,10 @@ export class BackupMonitor {
     log.warn({ pendingBytes, diskFullInMs }, `${describeAge(ageMs)}. This broker has ${formatBytes(pendingBytes)} to upload${forecast}`);
   }
 
-  /** Undefined if the controller is unavailable, or knows no restore point. The known ones then grow older. */
+  /**
+   * Undefined if the controller is unavailable or knows no restore point. This broker then keeps the restore points that it knows, and they
+   * age.
+   */
   async #askController(): Promise<Facts | undefined> {
     const { clock, cluster } = this.#options;
     const request = { includeBrokers: false };

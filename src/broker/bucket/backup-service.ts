@@ -70,7 +70,7 @@ export interface BackupServiceOptions
   readonly storedLease: StoredLease | undefined;
   /** Whether the clients of this broker need TLS, a login or ACLs. */
   readonly isSecure: boolean;
-  /** Whether the metadata has the registration of this run, and so everything from before it. */
+  /** Whether the metadata contains the registration of this incarnation, and therefore all earlier changes. */
   readonly isRegistered: () => boolean;
   readonly whenRunning: () => Promise<void>;
   readonly random: Random;
@@ -94,12 +94,12 @@ export class BackupService {
   /** Describes the records that {@link close} could not upload. */
   leftBehind: string | undefined;
   readonly #options: BackupServiceOptions;
-  /** Without a state, this is the last broker, and there is no controller. */
+  /** `state` is undefined if this is the last running broker, which uploads without a controller. */
   #term: { readonly state: ControllerState | undefined; readonly uploader: Uploader } | undefined;
   #lastUpload: LastUpload | undefined;
   /** Undefined until the metadata is current, or this broker uploads. */
   #lease: LeaseKeeper | undefined;
-  /** Says who has taken over the prefix. The subject of the sentence is missing. */
+  /** Describes the cluster that has taken over the prefix. The text is a sentence without its subject. */
   #displacement: string | undefined;
   #hasCheckedPrefix = false;
   #isClosed = false;
@@ -140,7 +140,7 @@ export class BackupService {
     return this.bucket === undefined ? 0 : this.#options.configs.broker(this.#options.image(), 'bucket.shutdown.timeout.ms');
   }
 
-  /** Why this cluster accepts no records; undefined unless another one has taken over its prefix. */
+  /** Why this cluster accepts no records; undefined unless another cluster has taken over its prefix. */
   get displacement(): string | undefined {
     return this.#displacement && `this cluster ${this.#displacement}. Run \`kafka-lite-cluster backup status\``;
   }
@@ -162,7 +162,7 @@ export class BackupService {
     const { state } = controller;
     if (this.bucket === undefined || this.#isClosed) return;
     if (isRegistered()) this.#checkOwnership();
-    // A cluster that runs again takes its prefix back as soon as a broker serves.
+    // A restarted cluster takes its released prefix back as soon as a broker is serving.
     if (this.status?.isReleased) void this.#term!.uploader.uploadNow();
     if (this.#term !== undefined && (this.#term.state ?? state) === state) return;
     this.#term?.uploader.close();
@@ -213,7 +213,10 @@ export class BackupService {
     return readOwnership(image()) ?? (isOwnLease ? storedLease.ownership : undefined);
   }
 
-  /** The entry from before the start shows a successor before the first write, and a wrong bucket before the first read. */
+  /**
+   * Checks the bucket entry that was read before the start. This detects a successor before the first write, and a wrong bucket before the
+   * first read.
+   */
   #checkOwnership(): void {
     const { bucket, image, raft, log, onFatalError } = this.#options;
     const { head, store } = bucket!;
@@ -238,7 +241,7 @@ export class BackupService {
     const idleIntervalMs = () => readIdleIntervalMs(configs, image());
     const saveContested = (isContested: boolean) =>
       controller.change((current) => {
-        // The last upload must have the newest metadata.
+        // Change nothing during the last upload, because that upload must contain the newest metadata.
         const stored = this.#lastUpload === undefined ? readOwnership(current.image) : undefined;
         return { records: stored === undefined ? [] : ownershipRecords(current.image, { ...stored, isContested }), response: undefined };
       });
@@ -284,7 +287,10 @@ function describeDisplacement(successor: string, backedUpAtMs: number | undefine
   );
 }
 
-/** Only an upload writes an entry. A successor must not take the time between two for silence. */
+/**
+ * The idle interval is at least the upload interval, because only an upload writes an entry. Otherwise, a successor could mistake the gap
+ * between two uploads for silence.
+ */
 function readIdleIntervalMs(configs: EffectiveConfigs, image: MetadataImage): number {
   return Math.max(configs.broker(image, 'bucket.upload.interval.ms'), configs.broker(image, 'bucket.idle.interval.ms'));
 }
@@ -297,7 +303,7 @@ function readUploaderSettings(configs: EffectiveConfigs, image: MetadataImage, i
     retentionMs: configs.broker(image, 'bucket.retention.ms'),
     takeOver: configs.broker(image, 'bucket.take.over'),
     topicDefaults: retentionConfigs.flatMap((name) => {
-      // What was set for one of several brokers, for example to free its disk, says nothing about the others.
+      // Ignore a per-broker config if there are several brokers. It may have been set only to free the disk of that broker.
       const fallbacks = configs.configFallbacks(image, topicConfigs.get(name)!);
       const { value, source } = fallbacks.find((each) => each.source !== 'dynamic-broker' || image.brokers.all().length === 1)!;
       return source === 'default' ? [] : [{ name, value: value! }];

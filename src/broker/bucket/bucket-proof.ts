@@ -12,7 +12,7 @@ export interface Announcement {
  * The id of the prefix would not be enough, because a copy of the bucket has it too.
  */
 export class BucketProof {
-  /** Why the last attempt has failed; undefined if the bucket was only unreachable. */
+  /** Why the last attempt failed; undefined if the bucket was merely unreachable. */
   problem: string | undefined;
   /** Monotonic time of the last proof. */
   provenAt = Number.NEGATIVE_INFINITY;

@@ -22,7 +22,7 @@ import { maxHoldMs } from './cut-participant.ts';
 
 const announceTimeoutMs = 2000;
 const fetchTimeoutMs = 10_000;
-/** The last broker continues in the epoch of the last controller, so its cuts must count as newer. */
+/** Cut ids of the last broker start here. It uploads in the epoch of the last controller, and its cuts must count as newer. */
 const firstCutIdWithoutController = 2 ** 30;
 const noRecords = Buffer.alloc(0);
 
@@ -46,7 +46,10 @@ export class ClusterSource implements BackupSource {
   readonly saveOwnership: BackupSource['saveOwnership'];
   readonly #options: ClusterSourceOptions;
   #cutId: number;
-  /** The brokers that have responded to all steps of this cut. Only they hold, so that producers do not wait for a dead broker. */
+  /**
+   * The brokers that have responded to all steps of this cut. Only these are asked to hold, so that producers do not wait for a dead
+   * broker.
+   */
   #participants: number[] = [];
   #failures = new Map<number, string>();
 
@@ -84,7 +87,7 @@ export class ClusterSource implements BackupSource {
   async takeCut(): Promise<Cut> {
     const { clock } = this.#options;
     const leaders = await this.#sendStep(cutSteps.hold, maxHoldMs);
-    // This is the instant of the cut: all brokers hold.
+    // This is the instant of the cut: all brokers are on hold.
     const [timeMs, image] = [clock.now(), this.image()];
     await this.#sendStep(cutSteps.release, announceTimeoutMs);
     return { timeMs, image, ...(await clock.scheduler.run(this.#combine(image, leaders))) };
@@ -145,7 +148,7 @@ export class ClusterSource implements BackupSource {
     const states = Array.from(leaders.values(), ({ writeState }) => writeState);
     const hasLeft = (id: number) => brokers.get(id)?.inControlledShutdown === true;
     let isFinal = states.length > 0 && states.every((state) => state === writeStates.closed) && this.#failures.keys().every(hasLeft);
-    // Newer metadata is a problem, because that broker may lead a partition that the controller does not know yet.
+    // Report a broker with newer metadata as a problem, because it may lead a partition that the controller does not know yet.
     for (const [id, { metadataOffset }] of leaders)
       if (metadataOffset > offset) problems.add(`broker ${id} has newer metadata than the controller`);
     for (const { id: topicId, name: topic, partitions: expected } of topics.all()) {

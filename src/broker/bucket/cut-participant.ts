@@ -6,7 +6,7 @@ import type { ReplicaManager } from '#replication';
 import type { ReplicaLog } from '#storage';
 import type { Announcement, BucketProof } from './bucket-proof.ts';
 
-/** A hold ends by itself after this time, because producers wait for it. It usually takes one round trip. */
+/** Timeout of a hold, which blocks producers. A hold usually lasts one round trip. */
 export const maxHoldMs = 500;
 
 type Request = RequestOf<typeof takeBackupCut>;
@@ -81,7 +81,7 @@ export class CutParticipant {
     background(advanced, log, 'advance the high watermarks');
   }
 
-  /** @returns whether a new proof is worth a request: a tiered segment waits for it, or the last one is old */
+  /** @returns whether a new proof is needed: a tiered segment waits for it, or the last proof is old */
   *#storeUploaded(proof: BucketProof): Steps<boolean> {
     const { clock, replicaManager, idleIntervalMs } = this.#options;
     const announcement = this.#announcement!;
@@ -109,7 +109,7 @@ export class CutParticipant {
     return needsProof;
   }
 
-  /** The periodic retention check would let gigabytes pile up. */
+  /** Applies local retention now, because gigabytes could pile up before the periodic retention check. */
   #applyLocalRetention(log: ReplicaLog): void {
     background(log.applyRetention(this.#options.retentionNow()), this.#options.log, `delete the tiered segments of ${log.name}`);
   }

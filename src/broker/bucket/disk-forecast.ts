@@ -1,4 +1,7 @@
-/** A longer window would react late to a change of the load. A shorter one would mistake the deletion of a segment for a trend. */
+/**
+ * Window of the forecast. A longer window would react late to a change of the load. A shorter window would mistake the deletion of a
+ * segment for a trend.
+ */
 const windowMs = 15 * 60_000;
 
 /** Estimates when a disk is full, from the change of its free space. */

@@ -32,8 +32,9 @@ export interface LastUploadOptions {
 }
 
 /**
- * The upload before a broker stops. The broker closes the partitions that cannot be written without it, and waits until the bucket has their
- * records. If no other broker stays, that holds for all partitions, and the uploader then releases the prefix. See docs/internals/bucket.md.
+ * The final upload before a broker stops. The broker closes the partitions that are not writable without this broker, and waits until the
+ * bucket has their records. The last running broker does this for all partitions, and the uploader then releases the prefix. See
+ * docs/internals/bucket.md.
  */
 export class LastUpload {
   readonly #options: LastUploadOptions;
@@ -60,7 +61,7 @@ export class LastUpload {
     return state.isr.filter((id) => id !== nodeId).length < configs.minInsyncReplicas(image(), topic, index);
   }
 
-  /** @returns a sentence about the records that stay behind; undefined if the bucket has all of them */
+  /** @returns a message about the records that were not uploaded; undefined if the bucket has all records */
   async run(): Promise<string | undefined> {
     const { clock, log } = this.#options;
     const progress = clock.every(progressIntervalMs, () => {
@@ -85,7 +86,10 @@ export class LastUpload {
     return undefined;
   }
 
-  /** The others must hear of the release from this controller. The next one may already find a successor in the bucket. */
+  /**
+   * Waits until the other brokers have learned of the release from this controller. The next controller may already find a successor in the
+   * bucket.
+   */
   async #waitForPeers(): Promise<void> {
     const { clock, raft, nodeId } = this.#options;
     const deadline = clock.monotonic() + graceMs;
@@ -106,13 +110,17 @@ export class LastUpload {
       const response = await this.#requestUpload(Math.max(1, Math.ceil(timeoutMs)), peers);
       const now = clock.monotonic();
       if (response !== undefined && !wasSafe) usefulAt = now;
-      // Without a controller, this broker would leave as the leader of its partitions, and the last one could not release the prefix.
+      // Wait for a response of the controller. Otherwise, this broker would stop as the leader of its partitions, and the last broker could
+      // not release the prefix.
       const isDone = isSafe() && response !== undefined && (!this.#isLast || response.isReleased);
       if (isDone || response?.needsOperator || now >= Math.min(deadline, usefulAt + graceMs)) return response;
     }
   }
 
-  /** Each broker starts to stop before it asks. So of several that stop together, at least one sees that it is the last. */
+  /**
+   * Asks the peers whether they are stopping. Each broker starts to stop before it asks, so at least one of several stopping brokers sees
+   * that it is the last.
+   */
   #askPeers(): Promise<PeerState[]> {
     const { nodeId, image, cluster } = this.#options;
     const ask = async (id: number): Promise<PeerState> => {

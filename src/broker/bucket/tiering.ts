@@ -45,7 +45,9 @@ export interface TieredStartsOptions {
 /** Moves the log start offsets of tiered partitions, on the active controller. */
 export class TieredStarts {
   readonly #options: TieredStartsOptions;
-  /** Monotonic time. Each check can change the metadata of all tiered partitions, so not every round has one. */
+  /**
+   * Monotonic time of the next retention check. Not every round checks, because a check can change the metadata of all tiered partitions.
+   */
   #retentionDueAt = 0;
 
   constructor(options: TieredStartsOptions) {

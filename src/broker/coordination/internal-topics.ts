@@ -39,7 +39,10 @@ export const shareStateTopic: InternalTopic = {
   configs: { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'compression.type': 'uncompressed' },
 };
 
-/** The min.insync.replicas of a new internal topic. Up to 2, it keeps the default of other topics, which rises when the cluster grows. */
+/**
+ * The min.insync.replicas of a new internal topic. Undefined for values up to 2: the topic then uses the cluster default, which rises when
+ * the cluster grows.
+ */
 export function ownMinIsr(minIsr: number): number | undefined {
   return minIsr > 2 ? minIsr : undefined;
 }

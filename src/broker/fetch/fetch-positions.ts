@@ -4,7 +4,7 @@ import type { FetchingConsumer } from '#protocol/extensions/broker-report.ts';
 import type { ClientConnection } from '#transport';
 import type { CachedPartition, FetchedPartition } from './cached-partitions.ts';
 
-/** About 10 MB. The positions of further consumers are unknown. */
+/** Maximum number of stored fetch positions, about 10 MB. Further positions are not tracked. */
 const defaultMaxPositions = 50_000;
 
 interface Position {
@@ -19,13 +19,16 @@ interface Consumer {
   readonly clientId: string;
   /** When the response to the next fetch is due, if the client sends it at once. */
   dueAt: number;
-  /** By the key that the partition has in a fetch session. */
+  /** Keyed like the partitions of a fetch session. */
   readonly positions: Map<string, Position>;
 }
 
 type Connection = Pick<ClientConnection, 'remote' | 'onClose'>;
 
-/** Where each open connection has last fetched each partition. A fetch names no group, so the coordinators match these to their members. */
+/**
+ * The last fetch position of each open connection in each partition. A fetch contains no group id, so the coordinators match these
+ * positions to their members.
+ */
 export class FetchPositions {
   readonly #clock: Pick<Clock, 'monotonic'>;
   readonly #consumers = new Map<Connection, Consumer>();

@@ -103,7 +103,7 @@ export class FetchSessions {
       : new SessionFetchContext(session, () => this.#end(session.id));
   }
 
-  /** Updates the fetch session of a request, without a pause. Returns an error if the client must send a full fetch. */
+  /** Updates the fetch session of a request synchronously. Returns an error if the client must send a full fetch. */
   planIncremental(request: FetchRequest, apiVersion: number): FetchContext | ErrorName {
     const { sessionId, sessionEpoch } = request;
     const session = this.#sessions.get(sessionId);

@@ -71,7 +71,10 @@ describe('Fetch', () => {
   test.each([
     { blocksOthers: false, waitMs: 30_000 },
     { blocksOthers: true, waitMs: 1_000 },
-  ])('a long poll ends after $waitMs ms if others wait for the memory of its request: $blocksOthers', async ({ blocksOthers, waitMs }) => {
+  ])('a long poll ends after $waitMs ms (other clients wait for the memory that its request holds: $blocksOthers)', async ({
+    blocksOthers,
+    waitMs,
+  }) => {
     const broker = await startWithOrdersTopic();
     broker.client.blocksOthers = blocksOthers;
     const startedAt = broker.world.nowMs;

@@ -5,12 +5,15 @@ import type { WaitingClient } from '../requests/caller.ts';
 
 /** Maximum bytes that a fetch reads while the memory for responses is used up. */
 const smallReadBytes = 64 * 1024;
-/** Maximum time that a fetch waits for memory. Then it gets a response without records, and the client repeats it. */
+/** Maximum time that a fetch waits for memory. After that, the response has no records, and the client retries. */
 const maxWaitMs = 10_000;
 /** Interval at which a waiting fetch checks whether other clients need the memory of its records or of its request. */
 export const maxHoldMs = 1000;
 
-/** Whether a long poll must end, because others wait for the memory of its request. It first waits a while, because clients fetch again at once. */
+/**
+ * Whether a long poll must end, because other clients wait for the memory that its request holds. The poll may last a while first, because
+ * clients fetch again at once.
+ */
 export function mustEndLongPoll(connection: WaitingClient['connection'], waitedMs: number): boolean {
   return waitedMs >= maxHoldMs && connection?.blocksOthers === true;
 }

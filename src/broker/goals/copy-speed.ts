@@ -1,17 +1,20 @@
 /** The speed is measured over this time. */
 const windowMs = 30_000;
-/** Before this time, the throttle is a better estimate than the measurement. */
+/** Minimum duration of a measurement. Until then, the throttle gives a better estimate. */
 const minMeasuredMs = 3000;
 const sampleIntervalMs = 500;
 
-/** Estimates the remaining time of moves from how fast their remaining bytes fall. Producers add bytes, so this is below the throttle. */
+/**
+ * Estimates the remaining time of moves from how fast their remaining bytes decrease. This speed is below the throttle, because producers
+ * add bytes.
+ */
 export class CopySpeed {
   #samples: { readonly at: number; readonly remainingBytes: number }[] = [];
 
   /**
    * @param now monotonic time
-   * @param fastestMs the time that the throttle alone needs
-   * @returns `remainingMs` is -1 if the bytes do not fall; `isStuck` if that has lasted for most of the window
+   * @param fastestMs the time that the copy would take at the throttle rate
+   * @returns `remainingMs` is -1 if the bytes do not decrease; `isStuck` if they have not decreased for most of the window
    */
   estimate(now: number, remainingBytes: number, fastestMs: number): { remainingMs: number; isStuck: boolean } {
     this.#samples = this.#samples.filter(({ at }) => now - at <= windowMs);

@@ -2,7 +2,7 @@ import { type Cluster, visitLogDirectories } from '#client';
 import { type DiskUse, isActive, type MetadataImage, type TopicImage } from '#metadata';
 import { spaceForRecords } from '#storage';
 
-/** A broker that hangs delays the goals only this long. */
+/** Timeout of the request, so that a hung broker does not delay the goals for long. */
 const timeoutMs = 3000;
 
 /** Asks the running brokers for the sizes of their replicas of some topics, and for their free space. */

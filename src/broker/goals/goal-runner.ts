@@ -33,11 +33,11 @@ import { describeMove, openMoves, sumWork } from './work.ts';
 
 const busyIntervalMs = 100;
 const idleIntervalMs = 1000;
-/** While no move can start, the runner plans again this often, for new partitions and freed disk space. */
+/** Interval between plans while no move can start. A new plan picks up new partitions and freed disk space. */
 const replanIntervalMs = 5000;
-/** Under load, the sizes change during every plan. A balance ends after this many plans for bytes. */
+/** Maximum number of plans that balance bytes. The limit is needed because, under load, the sizes change during every plan. */
 const maxPlansForBytes = 3;
-/** Clients that watch the progress share the sizes of the moving partitions for this long. */
+/** How long the sizes of moving partitions are cached for clients that watch the progress. */
 const sizesMaxAgeMs = 500;
 
 export interface GoalRunnerOptions extends VoterKeeperOptions {
@@ -76,8 +76,8 @@ export class GoalService {
 }
 
 /**
- * Works towards the goals in the metadata during one term of the controller: asks the brokers for sizes, plans, and appends the steps that
- * the metadata folder decides on. Everything in its memory can be lost at any time. See docs/internals/goals.md.
+ * Works towards the goals in the metadata during one term of the controller. It asks the brokers for sizes, plans, and appends the steps
+ * that the code in the metadata folder chooses. Its in-memory state may be lost at any time. See docs/internals/goals.md.
  */
 class GoalRunner {
   readonly state: ControllerState;
@@ -90,13 +90,13 @@ class GoalRunner {
   #isClosed = false;
   #plan: { readonly plan: Plan; readonly at: number } | undefined;
   #plansForBytes = 0;
-  /** The last step, if it has changed nothing. It need not be repeated while its inputs stay the same. */
+  /** The inputs of the last step, if that step changed nothing. The step is skipped while they stay the same. */
   #settled: { readonly image: MetadataImage; readonly plan: Plan; readonly voters: string } | undefined;
   #progress: Progress | undefined;
   #started = { moves: 0, bytes: 0 };
   #speed = new CopySpeed();
   #sizes: { readonly at: number; readonly disks: Promise<DiskUse> } | undefined;
-  /** The sizes for the progress of a new goal, until the first step has planned. */
+  /** The sizes used to report the progress of a new goal, until the first step has made a plan. */
   #previewedDisks = unknownDiskUse;
   #wasBalanceCancelled = false;
 
@@ -137,7 +137,7 @@ class GoalRunner {
   /** DescribeClusterGoals. */
   async describe(): Promise<ResponseInput<typeof describeClusterGoals>> {
     const { clock, controller } = this.#options;
-    // The response waits until this metadata is committed. An operator deletes a data directory when it says "retired".
+    // Respond only after this metadata is committed, because an operator deletes a data directory when the response says "retired".
     const view = await controller.change(({ configs, image }) => ({ records: [], response: { configs, image } }));
     const { image } = view;
     const goals = readGoals(image);
@@ -245,7 +245,7 @@ class GoalRunner {
       this.#plan = this.#settled = this.#progress = undefined;
       this.#started = { moves: 0, bytes: 0 };
     } else {
-      // A broker is unregistered last: only after the keeper has seen it drained, and has nothing left to do.
+      // Unregister a broker last: only after the voter keeper has seen it drained and has no voter change left to make.
       await this.#advance(await this.#currentPlan(), areVotersSettled ? drained : []);
     }
     return !areVotersSettled;

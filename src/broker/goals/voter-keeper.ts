@@ -21,7 +21,7 @@ import { controllerListenerName, metadataTopicName, type Raft } from '#raft';
 const targetConfig = 'controller.quorum.target.voters';
 /** A node that has not fetched the metadata log for this long is down. */
 const downAfterMs = 2000;
-/** A voter that is down for this long gives its vote to a spare broker. A restart takes less time. */
+/** A spare broker replaces a voter that is down for this long. A restart takes less time. */
 const lostAfterMs = 60_000;
 /** Grace period before the controller restores the number of voters after a manual change. An operator may be in the middle of a procedure. */
 const gracePeriodMs = 30_000;
@@ -52,7 +52,7 @@ export class VoterKeeper {
   readonly #state: ControllerState;
   /** The voters after the last step. */
   #lastVoterIds: readonly number[] = [];
-  /** Delays the change that would undo a manual one. Ends early if the target changes. */
+  /** Delays a voter change that would undo a manual change. Ends early if the target changes. */
   #gracePeriod: { readonly until: number; readonly delays: 'add' | 'remove'; readonly target: number } | undefined;
   #hasChangedVoters = false;
   #announcedAt: number;
@@ -77,14 +77,16 @@ export class VoterKeeper {
     return wanted.length === 0 ? this.voterIds : wanted;
   }
 
-  /** AddRaftVoter of an operator. The broker becomes a candidate again. */
+  /** Handles an operator's AddRaftVoter. Also clears an earlier manual removal, so the broker is again eligible as a voter. */
   async addByHand(request: AddRaftVoterRequest): Promise<AddRaftVoterResponseInput> {
     const response = await this.#options.raft.addRaftVoter(request);
     if (response.errorCode === 'NONE') await this.#forgetRemoval(request.voterId);
     return response;
   }
 
-  /** RemoveRaftVoter of an operator. The removal is stored first, so that no controller sees a missing voter without the reason. */
+  /**
+   * Handles an operator's RemoveRaftVoter. Stores the removal first, so that no controller sees a missing voter without knowing the reason.
+   */
   async removeByHand(request: RemoveRaftVoterRequest): Promise<RemoveRaftVoterResponseInput> {
     const { raft } = this.#options;
     const { voterId, voterDirectoryId } = request;
@@ -149,7 +151,7 @@ export class VoterKeeper {
     return false;
   }
 
-  /** Sends BeginQuorumEpoch to fenced observers. All voters and peers that they know may have been retired while they were down. */
+  /** Sends BeginQuorumEpoch to fenced observers, because all voters and peers that they know may have been retired while they were down. */
   #announceLeader(): void {
     const { clock, raft } = this.#options;
     if (clock.monotonic() - this.#announcedAt < announceIntervalMs) return;
@@ -160,7 +162,10 @@ export class VoterKeeper {
     }
   }
 
-  /** A cluster that was formed or set up with five voters must not lose two of them to the default. */
+  /**
+   * Sets the voter target to 5 if the cluster was formed or set up with five voters. Otherwise, the default target would remove two of
+   * them.
+   */
   async #keepFiveVoters(): Promise<void> {
     const isUnset = ({ configs, image }: ControllerState) =>
       configs.startProperty(targetConfig) === undefined && !image.configs.of('broker', '').has(targetConfig);
@@ -188,7 +193,7 @@ export class VoterKeeper {
     };
     const { retiring, removedVoters } = readGoals(image);
     const voters = raft.committedVoters;
-    // A removed voter returns only if the operator also retires all others.
+    // A manually removed voter is eligible again only if the operator retires all current voters.
     const needsSuccessor = voters.every(({ id }) => retiring.includes(id));
     const candidates = image.brokers
       .all()
@@ -208,7 +213,7 @@ export class VoterKeeper {
       isPinned: image.brokers.get(id) === undefined,
     }));
     const staying = image.brokers.all().filter(({ id }) => drained.length === 0 || !retiring.includes(id)).length;
-    // A voter that is no broker may be one that has not registered yet.
+    // A voter without a broker registration may be a broker that has not registered yet.
     const isIncomplete = drained.length === 0 && (raft.isBootstrapping || members.some(({ isPinned }) => isPinned));
     return { members, leaderId: nodeId, target: configs.broker(image, targetConfig), expectsThird: staying >= 3 || isIncomplete };
   }

@@ -17,7 +17,7 @@ export function describeMove(move: OpenMove, disks: DiskUse) {
   return { topic: topic.name, partition: partition.partition, from, to: [...to], bytes, copiedBytes };
 }
 
-/** Adds up what is left to copy. The brokers copy in parallel, so the one with the most bytes sets `fastestMs`. */
+/** Adds up the bytes that are left to copy. The brokers copy in parallel, so the broker with the most bytes determines `fastestMs`. */
 export function sumWork(moves: readonly OpenMove[], disks: DiskUse, bytesPerSecond: number): { remainingBytes: number; fastestMs: number } {
   const byBroker = new Map<number, number>();
   for (const move of moves) for (const id of move.receivers) byBroker.set(id, (byBroker.get(id) ?? 0) + missingBytes(move, id, disks));

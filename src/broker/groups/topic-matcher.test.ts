@@ -35,7 +35,7 @@ test('an invalid regular expression is rejected with INVALID_REGULAR_EXPRESSION'
 /** The expression that librdkafka sends for a subscription to several patterns. */
 const joinedPatterns = (count: number) => Array.from({ length: count }, (_, index) => `(^(shop\\.europe\\.)?orders-${index}$)`).join('|');
 
-test('a subscription to 400 patterns finds the topics of each', async () => {
+test('a subscription with 400 patterns matches the topics of each pattern', async () => {
   const matcher = matcherFor(450);
 
   await matcher.prepare(joinedPatterns(400));

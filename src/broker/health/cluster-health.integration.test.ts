@@ -44,7 +44,7 @@ test('a voter that is only a controller is asked too', async () => {
   expect(await read()).toMatchObject([{ broker: 2 }, { broker: 9 }]);
 });
 
-test('a probe does not wait for a broker that hangs, and gets its late answer with the next request', async () => {
+test('a probe does not wait for a hung broker, and the next probe uses the late report of that broker', async () => {
   const answer = Promise.withResolvers<Problem[]>();
   const { read, readReport } = createHealth(() => answer.promise);
 
@@ -55,7 +55,7 @@ test('a probe does not wait for a broker that hangs, and gets its late answer wi
   expect(readReport).toHaveBeenCalledTimes(1);
 });
 
-test('callers share an answer for one second, unless the broker has restarted', async () => {
+test("callers share a broker's report for one second, unless that broker has restarted", async () => {
   const { read, readReport, brokers, time } = createHealth(async () => []);
 
   await Promise.all(Array.from({ length: 100 }, () => read()));
@@ -68,7 +68,7 @@ test('callers share an answer for one second, unless the broker has restarted', 
   expect(readReport).toHaveBeenCalledTimes(3);
 });
 
-test('an old answer does not stand in for one that is missing', async () => {
+test('an expired report is not used when a broker stops responding', async () => {
   const { read, readReport, time } = createHealth(async () => []);
   await read();
   readReport.mockReturnValue(new Promise(() => {}));
@@ -78,7 +78,7 @@ test('an old answer does not stand in for one that is missing', async () => {
   expect(await read(1)).toMatchObject([{ kind: 'unknown', broker: 2 }]);
 });
 
-test('the controller describes a problem that several brokers report', async () => {
+test('if several brokers report the same problem, the description from the controller is used', async () => {
   const stale = (text: string): Problem[] => [{ kind: 'backup-stale', text }];
 
   expect(await createHealth(async () => stale('the bucket is down'), { own: stale('behind'), controllerId: 2 }).read()).toEqual(

@@ -14,7 +14,10 @@ import { RecentAnswer } from './recent-answer.ts';
 
 const brokerIntervalMs = 1_000;
 const groupIntervalMs = 5_000;
-/** Both waits leave time to respond: to the broker that asks for a report, and to a client that has a timeout of 3 s. */
+/**
+ * Both waits end before the caller times out. The first caller is a broker that asks for a report, the second a client with a timeout of 3
+ * s.
+ */
 const groupWaitMs = 500;
 const brokerWaitMs = 2_000;
 
@@ -32,13 +35,13 @@ export interface ClusterHealthOptions {
 }
 
 /**
- * The one verdict on health: the problems in the metadata, and those that each broker knows about itself and its groups. Every broker
- * gives the whole verdict. It asks the others only when somebody wants to know.
+ * The single health check of the cluster. Combines the problems in the metadata with those that each broker knows about itself and its
+ * groups. Any broker can return the whole result. It asks the other brokers only on demand.
  */
 export class ClusterHealth implements HealthSource {
   readonly #options: ClusterHealthOptions;
   readonly #groups: RecentAnswer<Problem[]>;
-  /** A broker that restarts or is unfenced gets a new image, so its earlier answer no longer counts. */
+  /** Cached reports, keyed by broker image. A broker that restarts or is unfenced gets a new image, which invalidates its report. */
   readonly #reports = new WeakMap<Node, RecentAnswer<readonly Problem[]>>();
 
   constructor(options: ClusterHealthOptions) {
@@ -76,7 +79,7 @@ export class ClusterHealth implements HealthSource {
     const { clock, readReport } = this.#options;
     const { id, fenced } = broker;
     const create = () => new RecentAnswer(clock, brokerIntervalMs, () => readReport(id, 'problems', {}) as Promise<Problem[]>);
-    // A fenced broker is a problem already. It is asked only because it may know the reason, such as a disk that hangs.
+    // A fenced broker is already reported as a problem. Ask it anyway, because it may know the reason, such as a hung disk.
     const unknown = (why: string): Problem[] => (fenced ? [] : [{ kind: 'unknown', broker: id, text: `broker ${id} ${why}` }]);
     try {
       return { id, problems: (await getOrInsert(this.#reports, broker, create).read(waitMs)) ?? unknown('has not reported its state yet') };
@@ -88,7 +91,7 @@ export class ClusterHealth implements HealthSource {
   }
 }
 
-/** DescribeHealth. Everyone may learn what is wrong, but not the names of topics, groups and paths. */
+/** DescribeHealth. Any client may see the problems, but not the names of topics, groups and paths. */
 export const handleDescribeHealth = handler(
   describeHealth,
   { versions: '0', access: 'per resource' },

@@ -64,7 +64,7 @@ test('partitions with a problem are counted, and three of them are named', () =>
   expect(health.counts()).toMatchObject({ partitionsWithoutLeader: 4, partitionsBelowMinIsr: 1, partitionsUnderReplicated: 6 });
 });
 
-test('a replica that a move is adding is no problem, but a missing old replica is', () => {
+test('a replica that a move is adding is not a problem, but a missing original replica is', () => {
   const troubleOf = (isr: number[]) => createHealth(buildImage([{ leader: 1, replicas: [1, 2, 3, 4], addingReplicas: [4], isr }])).trouble;
 
   expect(troubleOf([1, 2, 3])).toBeUndefined();

@@ -55,7 +55,7 @@ export class LocalHealth {
     return describeTrouble(mergeProblems([own, this.ofCluster([])]));
   }
 
-  /** @param silent the brokers and voters that have not responded to this one */
+  /** @param silent the brokers and voters that have not responded to this broker */
   ofCluster(silent: readonly number[]): Problem[] {
     const { raft, status } = this.#options;
     const image = this.#options.image();
@@ -117,7 +117,7 @@ export class LocalHealth {
     return [...problems, ...(status.backup?.monitor.findProblems() ?? [])];
   }
 
-  /** The numbers in /readyz. Those of the cluster's partitions are null while the metadata may be stale. */
+  /** The counts in /readyz. The cluster-wide partition counts are null while the metadata may be stale. */
   counts() {
     const { raft, status } = this.#options;
     const image = this.#options.image();
@@ -136,7 +136,7 @@ export class LocalHealth {
 function checkPartitions(image: MetadataImage, configs: EffectiveConfigs): PartitionHealth {
   const health = new PartitionHealth();
   for (const { name, partitions } of image.topics.all()) {
-    /** min.insync.replicas by replication factor. It would take long to parse the setting for each partition. */
+    /** Caches min.insync.replicas by replication factor, because parsing the setting for each partition would be slow. */
     const minimums: number[] = [];
     for (const partition of partitions) {
       const factor = replicationFactorOf(partition);

@@ -1,9 +1,12 @@
 import { type Clock, waitUpTo } from '#platform';
 
-/** How long an answer stands in for the next one. Prometheus scrapes once a minute by default. */
+/** How long a cached answer may be used while a new answer is pending. Prometheus scrapes once a minute by default. */
 const maxAgeMs = 120_000;
 
-/** The answer to a slow question. Everyone may request /readyz, so callers share an answer, and choose how long they wait for a new one. */
+/**
+ * Caches the answer to a slow query, because anyone may request /readyz. Callers share an answer, and choose how long they wait for a new
+ * one.
+ */
 export class RecentAnswer<Answer> {
   readonly #clock: Clock;
   readonly #intervalMs: number;
@@ -11,7 +14,7 @@ export class RecentAnswer<Answer> {
   #last: { readonly answer: Promise<Answer>; readonly at: number } | undefined;
   #pending: Promise<void> | undefined;
 
-  /** @param intervalMs the least time between an answer and the next question */
+  /** @param intervalMs minimum time between an answer and the next query */
   constructor(clock: Clock, intervalMs: number, ask: () => Promise<Answer>) {
     this.#clock = clock;
     this.#intervalMs = intervalMs;

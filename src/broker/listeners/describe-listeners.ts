@@ -20,7 +20,7 @@ export function describeListeners(
   properties.set('advertised.listeners', advertised.map(formatEndpoint).join(','));
   properties.set('inter.broker.listener.name', listenerName);
   properties.set('log.dirs', directory);
-  // Set it even without peers, because `doctor` and `cluster status` take a default value as unknown.
+  // Set this config even without peers, because `doctor` and `cluster status` treat a default value as unknown.
   properties.set('controller.quorum.bootstrap.servers', peers.map(formatAddress).join(','));
 }
 

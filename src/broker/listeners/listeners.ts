@@ -32,9 +32,9 @@ export function usedListeners(config: BrokerConfig): ListenerSecurity[] {
 }
 
 /**
- * Returns a check for listeners that must not serve clients: controller listeners without logins, in a cluster with TLS or logins. Kafka's
- * controller listeners serve no records, so such settings are common.
- * @param image a node that is only a controller knows the listeners of the brokers only from their registrations
+ * Returns a check for listeners that must not serve clients: controller listeners without logins, in a cluster with TLS or logins. Such
+ * settings are common, because Kafka's controller listeners serve no records.
+ * @param image needed because a controller-only node knows the listeners of the brokers only from their registrations
  */
 export function findListenersOnlyForBrokers(
   config: BrokerConfig,
@@ -81,7 +81,7 @@ export async function openListeners(config: BrokerConfig, options: SharedOptions
         ...readConnectionLimits(options.configs, emptyImage, name),
         maxLoginFrameBytes: options.configs.ofListener(name).get('sasl.server.max.receive.size'),
       };
-      // As in Apache Kafka, the clients of other listeners cannot keep anybody out of a listener that brokers use.
+      // As in Apache Kafka, connections on other listeners do not count against the limit of a listener that brokers use.
       const otherServers = () => (ofBrokers.includes(name) ? [] : servers.filter((other) => other.listener !== listener));
       servers.push(await KafkaServer.listen({ ...options, limits, otherServers, hosts, port, listener, tls, allowsPlaintext }));
     }

@@ -14,8 +14,8 @@ export const handleDescribeCertificates = handler(
 );
 
 /**
- * IssueCertificate: an admin gets certificates of any CA for any broker. A broker gets only its own, and only from the CA of its current
- * certificate. So a removed broker cannot follow a rotation.
+ * IssueCertificate: an admin gets certificates of any CA for any broker. A broker gets only its own certificate, and only from the CA that
+ * issued its current one. So a removed broker cannot get a certificate from the new CA after a rotation.
  */
 export const handleIssueCertificate = handler(
   issueCertificate,

@@ -48,7 +48,7 @@ export function createClientLogins(
     failedLogin(failure) {
       audit.failedLogin(failure);
       const { user, host, mechanism, reason } = failure;
-      // A client that logs in with SASL gets a response. The error in it is recorded with the client id.
+      // A failed SASL login is not recorded here. It gets an error response, which is recorded with the client id.
       if (mechanism === 'none') problems.addRefusal({ host }, reason.replace(/^the client /, ''));
       else if (mechanism.startsWith('HTTP'))
         problems.addRefusal({ host }, `failed to log in over HTTP${user === undefined ? '' : ` as ${user}`}: ${reason}`);

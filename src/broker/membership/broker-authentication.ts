@@ -36,7 +36,8 @@ export function createBrokerAuthenticator(
       now: () => clock.now(),
       clusterId: () => raft.clusterId,
       brokerIds: () => [brokerId, ...[...image().brokers.all(), ...raft.voters].map(({ id }) => id)],
-      // Without a controller, the metadata still lists brokers that have stopped. One of them may be the missing voter.
+      // Without a controller, no other broker counts as running, because the metadata still lists stopped brokers. One of them may be the
+      // missing voter.
       isRunning: (id) => id === brokerId || (hasController() && image().brokers.get(id)?.fenced === false),
       addresses: () =>
         image()
@@ -59,7 +60,7 @@ export function createBrokerAuthenticator(
     ignoresCertificates: (listener) => !identifiesClients(configs, listener),
     superUsers: new Set(superUsers),
     allowsAllUsers: !hasAuthorizer,
-    // If ANONYMOUS is a super user, a client of a listener without logins gains nothing if it acts as a broker.
+    // Skip the address check if ANONYMOUS is a super user. A client of a listener without logins then gains nothing by posing as a broker.
     requiresKnownAddress: hasAuthorizer && !superUsers.includes('User:ANONYMOUS'),
     needsNoCallBack: (claimedId, { principal, remote }) =>
       !rolesOf(config.properties).isBroker &&

@@ -66,8 +66,9 @@ export class BrokerStatus {
   }
 
   /**
-   * Why clients should use another broker, although this one is ready: it hears neither from the controller nor from other brokers, or
-   * a successor has taken over its bucket. It still serves reads, because it may be the last survivor. Undefined if it is not isolated.
+   * Why clients should use another broker although this broker is ready; undefined if it is not isolated. Either it hears from neither the
+   * controller nor other brokers, or a successor has taken over its bucket. It still serves reads, because it may be the last surviving
+   * broker.
    */
   explainIsolation(): string | undefined {
     const { lifecycle, raft, nodeId, isReplicating } = this.#options;
@@ -84,7 +85,7 @@ export class BrokerStatus {
     if (this.awaitsAdmin) return { status: 'not-ready', why: 'the admin does not exist yet' };
     const isolation = this.explainIsolation();
     if (isolation !== undefined) return { status: 'isolated', why: isolation };
-    // An orchestrator must replace the next broker only when this one is back in the ISRs.
+    // Fail the probe until this broker is back in the ISRs, so that an orchestrator does not replace the next broker too early.
     const lag = this.catchUp.explainUnlessStuck();
     return lag === undefined ? undefined : { status: 'catching-up', why: lag };
   }

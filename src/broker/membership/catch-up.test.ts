@@ -36,7 +36,7 @@ test.each([
   expect(startBroker(partition).catchUp.explain()).toBeUndefined();
 });
 
-test('a broker stays caught up after it was in all ISRs once, even if nobody asked at that time', () => {
+test('a broker stays caught up once it has been in all ISRs, even if no probe ran at that time', () => {
   const { catchUp, apply } = startBroker(lagging);
   apply(lagging);
   expect(catchUp.explain()).toBe('this broker is catching up: it is not in the ISR of 1 partition yet');
@@ -67,7 +67,7 @@ test('a voter with a new disk has not caught up until it votes again, but an obs
   expect(catchUp.explain()).toBeUndefined();
 });
 
-test('a catch-up is stuck after 15 s without a copied record, however long it has made progress before', () => {
+test('a catch-up is stuck after 15 s without a copied record, regardless of its earlier progress', () => {
   const { catchUp, state } = startBroker(lagging);
   for (; state.now < 100_000; state.now += 10_000) {
     state.log.logEndOffset++;

@@ -40,7 +40,7 @@ export class CatchUp {
     this.#options = options;
   }
 
-  /** Notices the end of the catch-up, even if nobody probes at that moment. Call it for each image. */
+  /** Detects the end of the catch-up, even if no probe runs at that moment. Call it for each image. */
   update(): void {
     if (this.#isComplete) return;
     const image = this.#options.image();
@@ -67,7 +67,10 @@ export class CatchUp {
     return why === undefined || this.#hasBeenStuck() ? undefined : why;
   }
 
-  /** Leaders keep a broker with a slow disk out of the ISR, so its replicas only have to copy the committed records. */
+  /**
+   * The replicas that have not caught up yet. With a slow disk, a replica only has to copy the committed records, because leaders keep this
+   * broker out of the ISR.
+   */
   #awaitedReplicas(): readonly Replica[] {
     const { nodeId, partitions } = this.#options;
     const image = this.#options.image();
@@ -103,8 +106,9 @@ export class CatchUp {
 }
 
 /**
- * Whether a broker must still join the ISR of a partition. A partition without a leader may wait for a broker that starts only after this
- * one is ready. A replica that a reassignment adds is throttled, and the partition has all its old replicas until the copy is complete.
+ * Whether a broker must still join the ISR of a partition. False without a leader, because the partition may need a broker that starts only
+ * after this broker is ready. False for a replica that a reassignment adds, because it is throttled and the partition keeps its old
+ * replicas until the copy is complete.
  */
 function mustCatchUp({ replicas, isr, leader, addingReplicas }: PartitionImage, brokerId: number): boolean {
   return !isr.includes(brokerId) && replicas.includes(brokerId) && leader !== -1 && !addingReplicas.includes(brokerId);

@@ -32,7 +32,8 @@ export function createBrokerCredentials(platform: Platform, config: BrokerConfig
       });
       logins.set(name, { ...login, needsTls: usesTls(listener) });
     } catch (error) {
-      // A certificate can replace the login, and a single broker connects only to itself.
+      // The login is optional with TLS, because a certificate can replace it. It is also optional for a single broker, which connects only
+      // to itself.
       const isNeeded = !usesTls(listener) && config.peers.length > 0;
       if (isNeeded || !(error instanceof KafkaError)) throw error;
     }

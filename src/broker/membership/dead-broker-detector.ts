@@ -21,7 +21,7 @@ import type { PeerClient } from '#transport';
 const probeTimeoutMs = 1000;
 /** Number of further connection attempts, over 1.5 s. The port of a killed process may still accept connections for a moment. */
 const maxRetries = 5;
-/** Clients repeat a Metadata request within this time. */
+/** How long a refused connection marks a broker as dead. Clients repeat a Metadata request within this time. */
 const refusalLifetimeMs = 5000;
 const confirmationRequest = { clientSoftwareName: 'kafka-lite-cluster', clientSoftwareVersion: '0' };
 
@@ -100,7 +100,9 @@ export class DeadBrokerDetector {
     }
   }
 
-  /** Whether the address of a broker has just refused a connection. Checks again in the background, so the first answer is no. */
+  /**
+   * Whether the address of a broker has recently refused a connection. The check runs in the background, so the first call returns false.
+   */
   isKnownToBeDead(brokerId: number): boolean {
     const { clock, addressOf } = this.#options;
     const now = clock.monotonic();
@@ -159,7 +161,7 @@ export class DeadBrokerDetector {
 
   /**
    * Whether to fence a broker: only if this broker is the controller, and the other broker is still unfenced and has not registered again.
-   * Its address must not be in doubt.
+   * The other broker must also have answered under its name since its registration.
    */
   #shouldFence(brokerId: number, brokerEpoch: bigint): boolean {
     if (!this.#options.controller.isActive || this.#unconfirmed.has(brokerId)) return false;

@@ -50,7 +50,9 @@ function listBrokers(includesFenced: boolean, caller: Caller, dependencies: Memb
   };
 }
 
-/** Lists the voters. A voter that is also a broker has its advertised address, because the client may not reach the other one. */
+/**
+ * Lists the voters. For a voter that is also a broker, returns its advertised address, because the client may not reach its voter address.
+ */
 function listControllers(caller: Caller, { addressOf, controllerId, nodeId, raft, roles }: MembershipDependencies): Nodes {
   if (!roles.isController)
     throw new KafkaError('MISMATCHED_ENDPOINT_TYPE', `node ${nodeId} is only a broker: connect to a controller, or use bootstrap.servers`);

@@ -110,7 +110,7 @@ export class BrokerLifecycle {
     return this.isRunning && this.#options.clock.monotonic() < this.#sessionEndMs;
   }
 
-  /** Whether the session has expired a whole session timeout ago. The election of another controller takes less time. */
+  /** Whether the session expired at least one session timeout ago. Electing a new controller takes less time than that. */
   get hasLostController(): boolean {
     return this.#options.clock.monotonic() >= this.#sessionEndMs + this.#options.sessionTimeoutMs;
   }
@@ -208,7 +208,8 @@ export class BrokerLifecycle {
     const { nodeId, endpoints, incarnationId, directoryId, rack, features, previousBrokerEpoch, storedBrokerEpoch } = this.#options;
     const clusterId = this.#options.clusterId();
     if (clusterId === undefined) throw new KafkaError('NOT_CONTROLLER', 'the cluster is not formed yet');
-    // Each rejection is a line in the audit log. A retired broker asks again only after it has seen the cancel in the metadata log.
+    // Do not retry while this broker is retired, because each rejection adds a line to the audit log. Retry once the metadata log shows
+    // that the retirement was cancelled.
     if (this.#rejection === 'POLICY_VIOLATION' && this.#options.isRetired()) throw new KafkaError(this.#rejection);
     this.#options.onRegister();
     const response = await this.#options.channel.send(

@@ -16,7 +16,7 @@ import { StallDetector } from './stall-detector.ts';
 import { Startup } from './startup/startup.ts';
 
 const shutdownTimeoutMs = 3000;
-/** With the controlled shutdown, this stays below the 10 s after which Docker kills a container. */
+/** Timeout of the handover. Together with the controlled shutdown, it stays below the 10 s after which Docker kills a container. */
 const handoverTimeoutMs = 5000;
 const catchUpPollMs = 20;
 
@@ -165,7 +165,7 @@ export class Membership {
     return this.#hasCaughtUp;
   }
 
-  /** The metadata log of a new cluster has only control records, which cause no event. */
+  /** Polls until this node has caught up, because the metadata log of a new cluster has only control records, which cause no event. */
   #pollUntilCaughtUp(): void {
     const { platform, parts } = this.#options;
     this.#hasCaughtUp = parts.raft.hasCaughtUp;

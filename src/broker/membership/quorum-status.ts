@@ -21,7 +21,7 @@ export function findAwaitedVoters(voters: readonly Voter[], image: MetadataImage
     .map(({ id }) => id);
 }
 
-/** Ids of the voters that cannot vote at the moment. Only the controller notices a voter that is down and is no broker. */
+/** Ids of the voters that cannot vote at the moment. Only the controller can detect that a controller-only voter is down. */
 export function findDownVoters(
   { committedVoters, silentVoters }: Pick<Raft, 'committedVoters' | 'silentVoters'>,
   image: MetadataImage,
@@ -38,7 +38,10 @@ export function explainLostMajority({ lostVoters, voters }: Pick<Raft, 'lostVote
   return `the cluster has no controller: ${lostVoters.length} of its ${voters.length} voters have lost their disks (${ids}). Restore their data directories from a copy, or see "quorum recover --help"`;
 }
 
-/** Names the ways out if lost disks have left no majority without the silent voters. Nobody can know whether those will return. */
+/**
+ * Returns advice for the operator if, after lost disks, a majority needs voters that do not respond. The broker cannot know whether those
+ * voters will return.
+ */
 export function adviseOnSilentVoters(raft: Pick<Raft, 'lostVoters' | 'voters' | 'unreachablePeers'>): string {
   const { lostVoters, voters, unreachablePeers } = raft;
   const silent = voters.filter((voter) => !lostVoters.includes(voter) && unreachablePeers.has(formatAddress(voter.address)));

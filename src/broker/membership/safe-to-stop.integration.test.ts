@@ -92,7 +92,7 @@ test('a broker with stale metadata first applies what the controller has committ
   expect(await check.findObstacles()).toMatchObject([partitionWaits]);
 });
 
-test('many callers share one request to the controller, but never one that was sent before their call', async () => {
+test('concurrent callers share one request to the controller, but never a request that was sent before their call', async () => {
   const { check, cluster } = startBroker();
   const response = await cluster.send();
   cluster.send.mockClear();

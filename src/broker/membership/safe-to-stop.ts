@@ -35,7 +35,7 @@ export interface SafeToStopOptions {
 /** Checks whether this broker can stop without blocking writes or metadata changes. */
 export class SafeToStop {
   readonly #options: SafeToStopOptions;
-  /** The check that has not started yet. New callers share it, so that no caller gets a result from before its request. */
+  /** The check that has not started yet. New callers share it, so that no caller gets a result that is older than its call. */
   #next: Promise<readonly StopObstacle[]> | undefined;
   #previous: Promise<unknown> = Promise.resolve();
   readonly #findPartitionObstacles = oncePerImage((image, available: readonly number[]) =>
@@ -46,7 +46,7 @@ export class SafeToStop {
     this.#options = options;
   }
 
-  /** Finds the reasons not to stop, in metadata that is at least as new as this call. Without a controller, that is a reason too. */
+  /** Finds the reasons not to stop, using metadata that is at least as new as this call. A missing controller is also a reason. */
   findObstacles(): Promise<readonly StopObstacle[]> {
     if (this.#next === undefined) {
       const pause = () => sleep(this.#options.cluster.clock, checkIntervalMs);
@@ -87,7 +87,7 @@ function obstacle(reason: string, { isPermanent = false } = {}): StopObstacle {
 /** Finds the voters that can commit metadata, and the brokers that can acknowledge records. */
 function findAvailableNodes(quorum: Quorum, image: MetadataImage, maxSilenceMs: number): { voters: number[]; brokers: number[] } {
   const nodes = [...quorum.currentVoters, ...quorum.observers];
-  // The timestamp of the controller itself is the current time of its clock.
+  // The controller's own timestamp is the newest, and gives the current time on its clock.
   const now = Math.max(...nodes.map(({ lastCaughtUpTimestamp }) => Number(lastCaughtUpTimestamp)));
   const isUp = ({ replicaId, lastCaughtUpTimestamp }: Quorum['observers'][number]) => {
     const broker = image.brokers.get(replicaId);
@@ -100,7 +100,7 @@ function findAvailableNodes(quorum: Quorum, image: MetadataImage, maxSilenceMs: 
   };
 }
 
-/** Checks that a majority of the voters is left without a node. */
+/** Checks that a majority of the voters remains available if a node stops. */
 function findVoterObstacles(nodeId: number, voters: readonly number[], available: readonly number[]): StopObstacle[] {
   if (!voters.includes(nodeId)) return [];
   const others = voters.filter((id) => id !== nodeId);
@@ -139,7 +139,7 @@ function findPartitionObstacles(
       const inSync = each.isr.reduce((count, id) => count + Number(remaining.has(id)), 0);
       if (inSync >= minimum) continue;
       const others = isAdded ? replicationFactor : replicationFactor - 1;
-      // A replica with a slow disk joins the ISR only after the stop. Writes pause until it has.
+      // A replica with a slow disk joins the ISR only after this broker has stopped. Writes pause until then.
       const spares = slow.filter((id) => each.replicas.includes(id) && !each.isr.includes(id)).length;
       if (each.isr.length >= minimum && inSync + spares >= minimum) withSlowSpare.add(name, each.partition);
       else (inSync < others ? waiting : permanent).add(name, each.partition);

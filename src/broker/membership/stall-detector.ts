@@ -34,8 +34,8 @@ export class StallDetector {
   }
 
   /**
-   * Ignores an earlier stall. Call this before sending a registration: its response proves that the controller considers this broker alive,
-   * because it is sent after the registration is committed.
+   * Ignores an earlier stall. Call this before sending a registration. The response proves that the controller considers this broker alive,
+   * because the controller responds only after it has committed the registration.
    */
   forgetStall(): void {
     this.#lastCheckMs = this.#clock.monotonic();

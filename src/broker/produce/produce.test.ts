@@ -110,7 +110,7 @@ describe('Produce', () => {
     expect(broker.lines).toEqual([]);
   });
 
-  test('a batch with the timestamp type LogAppendTime is stored with the type of the topic, and logged', async () => {
+  test("a batch with the timestamp type LogAppendTime is stored with the topic's timestamp type, and this is logged", async () => {
     const broker = await startWithOrdersTopic();
     const batch = buildRecordBatch({ timestamp: 1000, timestampType: 'LogAppendTime', records: [{ value: 'a' }] });
 

@@ -88,7 +88,7 @@ interface Append {
 
 type Response = HandlerResult<typeof produce>;
 
-/** The appends of one request. Each of them fills in its part of the response. */
+/** The appends of one request. Each append fills in its own part of the response. */
 class Appends implements BatchSource, SchemaCheckSource {
   readonly #request: ProduceRequest;
   readonly #context: Context;
@@ -127,7 +127,7 @@ class Appends implements BatchSource, SchemaCheckSource {
   }
 
   *#startAll(): Task<void> {
-    // In a generator, for-of allocates an object for each element.
+    // Use an index loop, because for-of in a generator allocates an object for each element.
     for (let at = 0; at < this.#appends.length; at++) {
       if (at > 0) yield;
       const append = this.#appends[at]!;
@@ -280,7 +280,8 @@ class Appends implements BatchSource, SchemaCheckSource {
       const image = this.#dependencies.image();
       const leader = currentLeaderOf(topic, response.index, apiVersion >= 13, image);
       const { name } = image.topics.byId(topic.topicId) ?? topic;
-      // A hint at this broker would keep the client from looking for the new leader.
+      // Omit the hint if this broker has lost its lease. A hint that points to this broker would keep the client from looking for the new
+      // leader.
       if (leader === undefined || this.#dependencies.partitions.hasLostLease(name, response.index)) continue;
       response.currentLeader = leader;
       leaderIds.push(leader.leaderId);
@@ -315,7 +316,7 @@ function checkLogin({ caller }: Context): void {
 }
 
 /**
- * Checks the condition of a compare-and-append in the same turn of the event loop as the append. The retry of a batch that was appended
+ * Checks the condition of a compare-and-append, in the same turn of the event loop as the append. A retry of an already appended batch
  * succeeds, although the log has grown.
  * @throws KafkaError OFFSET_OUT_OF_RANGE if the log does not end at the expected offset
  */

@@ -83,7 +83,7 @@ test('producers, markers and retention wait until the restore is done', async ()
   expect(await restore([batchAt(2n)])).toMatchObject({ errorCode: 'REPLICA_NOT_AVAILABLE' });
 });
 
-test('restored producer ids neither fence producers and coordinators of this cluster, nor make their batches duplicates', async () => {
+test("restored producer ids do not fence this cluster's producers or coordinators, or make their batches count as duplicates", async () => {
   const { broker, set, restore, write } = await startRestore();
   const other = { ...producer, producerId: 8n };
   const marker = { ...other, type: 'COMMIT', timestamp: 1 } as const;
@@ -131,7 +131,7 @@ test.each([
   expect(broker.leader().log.logEndOffset).toBe(0n);
 });
 
-test('RestoreRecords rejects another restore and an internal topic', async () => {
+test('RestoreRecords rejects a different restore id, and an internal topic', async () => {
   const { broker, set, restore } = await startRestore();
   await broker.createTopic('__share_group_state', billsId);
   await set('restore.in.progress', 'first', '__share_group_state');

@@ -41,7 +41,9 @@ function* append(request: Request, context: Context, dependencies: ProduceDepend
   return { partition, outcome: { errorCode: 'NONE' } };
 }
 
-/** The error is retriable, because the leader may not have applied the config yet. */
+/**
+ * Checks that the partition is reserved for this restore. The error is retriable, because the leader may not have applied the config yet.
+ */
 function checkRestoreId({ name, log }: Partition, { restoreId }: Request): void {
   if (log.config.restoreId !== restoreId)
     throw new KafkaError('REPLICA_NOT_AVAILABLE', `${name} is not reserved for this restore: the config restore.in.progress has changed`);

@@ -1,5 +1,5 @@
 /**
- * The rules for batches from a backup. Unlike those of producers, they can be markers, have lost records to compaction, and have any
+ * The rules for batches from a backup. Unlike produced batches, they may be markers, may have lost records to compaction, and may have any
  * timestamps. The sender is not trusted.
  */
 import type { Steps } from '#platform';
@@ -32,8 +32,9 @@ export function splitRestoredBatches(records: Buffer, config: LogConfig): Record
 }
 
 /**
- * Checks a batch, and changes its header in place. The batch loses its producer id, because a producer of this cluster may have the same
- * one, and would be fenced or taken for a duplicate. Transactions need ids, so theirs move to a range that no producer or coordinator uses.
+ * Checks a batch, and changes its header in place. Removes the producer id, because a producer of this cluster may have the same id, and
+ * would be fenced or have its batches dropped as duplicates. Transactions need a producer id, so their ids move to a range that no producer
+ * or coordinator uses.
  * @throws KafkaError CORRUPT_MESSAGE, INVALID_RECORD, UNSUPPORTED_COMPRESSION_TYPE, MESSAGE_TOO_LARGE
  */
 export function* prepareRestoredBatch(batch: RecordBatch, memory: MemoryLease, context: RuleContext): Steps<void> {
@@ -48,7 +49,10 @@ export function* prepareRestoredBatch(batch: RecordBatch, memory: MemoryLease, c
   else if (producerId !== -1n) batch.setProducer({ producerId: -1n, producerEpoch: -1, baseSequence: -1 });
 }
 
-/** Logs and consumers decode control records without a memory limit. Kafka's log cleaner can leave a marker without its record. */
+/**
+ * Whether a batch is a small, uncompressed transaction marker. The limits matter because logs and consumers decode control records without
+ * a memory limit. The batch may be empty, because Kafka's log cleaner can remove the record of a marker.
+ */
 function isMarker(batch: RecordBatch): boolean {
   if (!batch.isTransactional || batch.compression !== 'none' || batch.recordCount > 1 || batch.sizeInBytes > maxMarkerBytes) return false;
   return batch.records().every((record) => readEndTransactionMarker(record) !== undefined);

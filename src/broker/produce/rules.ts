@@ -1,6 +1,6 @@
 /**
- * The rules for the record batches of producers. They run in the order of their lists, and the first violation decides the error code, as
- * in Kafka. The log checks the rest, because it depends on the log's state: producer epoch, sequence number and segment.bytes.
+ * The rules for the record batches of producers. They run in list order, and the first violation decides the error code, as in Kafka. The
+ * log does the checks that depend on its state: producer epoch, sequence number and segment.bytes.
  */
 import type { Steps } from '#platform';
 import {
@@ -22,7 +22,10 @@ import { checkBatchSize, type LogConfig } from '#storage';
 
 /** To limit the CPU time, a batch may decompress to this factor times `max.message.bytes`, plus 1 MiB. */
 const maxDecompressionRatio = 100;
-/** Every topic accepts this size, because producers do not know its `max.message.bytes`. It is the whole buffer of a Java producer. */
+/**
+ * Every topic accepts this decompressed size, because producers do not know the topic's `max.message.bytes`. It equals the whole buffer of
+ * a Java producer.
+ */
 const minDecompressedBytes = 32 * 1024 * 1024;
 
 /** The circumstances in which a batch is produced. */
@@ -53,8 +56,8 @@ interface Violation {
 type RecordCheck = (record: Pick<RecordReader, 'timestamp' | 'hasKey'>) => Violation | undefined;
 
 /**
- * Returns a check for each record of a batch. The checks need a second pass, so a rule returns undefined if the topic's configuration or the
- * summary shows that all records pass.
+ * Returns a check to run on each record of a batch. Returns undefined if the topic's configuration or the summary shows that all records
+ * pass, which saves a second pass.
  */
 type RecordRule = (summary: RecordSummary, context: RuleContext) => RecordCheck | undefined;
 
@@ -82,7 +85,7 @@ export function* checkRecords(batch: RecordBatch, memory: MemoryLease, context: 
   return summary;
 }
 
-/** Like {@link checkRecords}, without steps or memory. @returns undefined if the batch needs either */
+/** Like {@link checkRecords}, but synchronous and without reserving memory. @returns undefined if the batch needs steps or memory */
 export function checkRecordsAtOnce(batch: RecordBatch, context: RuleContext): RecordSummary | undefined {
   if (batch.compression !== 'none' || context.observer !== undefined) return undefined;
   const summary = summarizeAtOnce(batch.buffer, recordBatchHeaderSize, batch);
@@ -136,7 +139,7 @@ function requireIntactBatch(batch: RecordBatch): void {
   batch.validateForProduce();
 }
 
-/** Only a conditional append has another base offset. It cannot be part of a transaction. */
+/** The base offset must be 0, except in a conditional append. A conditional append cannot be part of a transaction. */
 function requireBaseOffsetZero({ baseOffset, isTransactional }: RecordBatch): void {
   if (baseOffset !== 0n && (expectedEndOffsetOf(baseOffset) === undefined || isTransactional))
     throw new KafkaError('INVALID_RECORD', `the base offset of a produced record batch must be 0, not ${baseOffset}`);
@@ -163,7 +166,7 @@ function limitDecompressedRecordSize({ compression }: RecordBatch, { maxRecordBy
       'INVALID_RECORD',
       `a record has ${maxRecordBytes} uncompressed bytes, but max.decompressed.message.bytes allows only ${maxDecompressedMessageBytes}`,
     );
-  // The cleaner holds each record in memory, and needs the other half for its codecs.
+  // Limit a record to half of the memory, because the cleaner holds each record in memory and needs the other half for its codecs.
   const maxBytes = Math.floor(context.maxMemoryBytes / 2);
   if (maxRecordBytes > maxBytes && cleanupPolicy.includes('compact'))
     throw new KafkaError(

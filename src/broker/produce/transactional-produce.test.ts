@@ -112,7 +112,7 @@ describe('Transactional produce', () => {
   test.each([
     true,
     false,
-  ])('a batch of an ended transaction is rejected, and does not disturb the next (I3, commit: %s)', async (commit) => {
+  ])('a batch of an ended transaction is rejected, and does not affect the next transaction (I3, commit: %s)', async (commit) => {
     await send({ sequence: 0 });
     await mark({ commit });
 

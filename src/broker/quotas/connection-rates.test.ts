@@ -48,7 +48,7 @@ test('a listener can have its own limit', () => {
   expect(connect(20).filter((delay) => delay !== undefined)).toEqual([]);
 });
 
-test('the limit of the broker does not apply to the inter-broker listener, if there is another one', () => {
+test('the broker-wide limit does not apply to the inter-broker listener if clients have another listener', () => {
   const { connect } = start({
     'max.connection.creation.rate': '1',
     listeners: 'INTERNAL://10.0.0.1:9092,OUTSIDE://10.0.0.1:9093',

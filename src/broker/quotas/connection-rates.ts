@@ -61,7 +61,10 @@ export class ConnectionRates {
     return delayMs === 0 ? undefined : { delayMs };
   }
 
-  /** Whether clients have other listeners. If so, the limit of the broker does not delay the connections of other brokers, as in Kafka. */
+  /**
+   * Whether this is the inter-broker listener, and clients have other listeners. If so, the broker-wide limit does not delay its
+   * connections, as in Kafka.
+   */
   #isForBrokers(listener: string): boolean {
     const { configs } = this.#options;
     const names = configs.broker(this.image, 'listeners').map((address) => address.split(':', 1)[0]);

@@ -8,7 +8,7 @@ import { isActive, type MetadataDelta, type MetadataImage, type PartitionImage }
 export class MetadataChangeCounter {
   isrShrinks = 0;
   isrExpands = 0;
-  /** By follower: the ISR shrinks that no stop, fence or move explains. */
+  /** Number of ISR shrinks caused by lag, by follower. Excludes shrinks caused by a stop, fencing or a move. */
   readonly lagShrinks = new Map<number, number>();
   elections = 0;
   /** Number of unclean leader elections, which may have lost committed records. */

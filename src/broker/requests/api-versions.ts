@@ -41,7 +41,7 @@ export const handleApiVersions = handler(
         .filter((feature) => apiVersion >= 4 || feature.minVersion > 0)
         .map(({ name, minVersion, maxVersion }) => ({ name, minVersion, maxVersion })),
       finalizedFeaturesEpoch: image().offset,
-      // The metadata log has no level of kraft.version, because it is a property of the quorum.
+      // Add the level of kraft.version, because it is a property of the quorum and not a feature in the metadata log.
       finalizedFeatures: [...image().features, [kraftVersionFeature, 1] as const].map(([name, level]) => ({
         name,
         maxVersionLevel: level,

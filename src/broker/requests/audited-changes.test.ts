@@ -81,7 +81,7 @@ test('a rejected change is logged without its error message, which can quote the
   expect(lines).toEqual(['rejected change the configs of all brokers: set schema.registry.url: INVALID_CONFIG']);
 });
 
-test('a long name is cut, and its hash tells it from other names with the same start', () => {
+test('a long name is truncated, and its hash distinguishes it from other names with the same prefix', () => {
   const acl = { resourceType: 2, resourcePatternType: 3, principal: 'User:bob', host: '*', operation: 3, permissionType: 3 };
   const [first, second] = ['a', 'b'].flatMap((end) =>
     linesOf(createAcls, { creations: [{ ...acl, resourceName: 'x'.repeat(32_000) + end }] }, { results: [{ errorCode: 'NONE' }] }),

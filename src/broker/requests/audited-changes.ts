@@ -5,9 +5,9 @@ import type { AuditedClient, AuditLog } from '#security';
 import type { Caller } from './caller.ts';
 import { type Changes, changesByApi } from './change-descriptions.ts';
 
-/** Maximum number of rejected changes of a request that its line names. Further ones are counted. */
+/** Maximum number of rejected changes that the audit line of a request lists. Further changes are only counted. */
 const maxRejectedChanges = 10;
-/** The audit log cannot pause while it writes changes. */
+/** Maximum number of changes that the audit log writes at once, because it cannot pause while it writes. */
 const maxUnwrittenChanges = 1_000;
 
 /** Errors after which a change may still take effect, for example after a failover. */
@@ -44,7 +44,7 @@ export function* auditResponse<A extends Api>(
   try {
     yield* auditChanges(api, changesByApi.get(api.key)!(request, response, current, caller), caller, audit);
   } catch (error) {
-    // The changes may have taken effect, so a bug must hide them neither from the client nor from the audit log.
+    // The changes may have taken effect, so despite this bug the client still gets its response, and the audit log gets a line.
     log.warn({ api: api.name, error: String(error) }, 'could not describe a change for the audit log');
     audit.change(auditedClient(caller), api.name, ['unknown changes']);
   }

@@ -30,7 +30,7 @@ export class CatchUpGate {
     this.#clock = clock;
     this.#isBypassed = isBypassed;
     const limiter = new LogLimiter(clock, { intervalMs: 60_000 });
-    // This is no warning, because clients meet it in any slow start, and retry.
+    // Log at info level, because this happens in any slow start, and clients retry.
     this.#logRefusal = (connection) => {
       if (limiter.admit())
         log.info(

@@ -42,7 +42,7 @@ import { restoreRecords } from '#protocol/extensions/restore-records.ts';
 import { describeOffsets } from '#storage';
 import type { Caller } from './caller.ts';
 
-/** Maximum length of a name. A longer name is cut, and followed by its hash. */
+/** Maximum length of a name. A longer name is truncated, and its hash is appended. */
 const maxNameLength = 1_000;
 /** Maximum length of a name that a change repeats for each partition or config. A topic name has at most 249 characters. */
 const maxRepeatedNameLength = 250;
@@ -71,7 +71,7 @@ const permissionOf = namesOfCodes(aclPermissionCodes);
 const patternTypeOf = namesOfCodes(aclPatternTypeCodes);
 const resourceTypeOf = namesOfCodes(aclResourceTypeCodes);
 
-/** The APIs that change the cluster, by key. A test checks that each other API is known to change nothing that the audit log contains. */
+/** The APIs that change the cluster, by API key. A test checks that every other API is known to need no audit line. */
 export const changesByApi: ReadonlyMap<number, Describe<Api>> = new Map([
   entry(createAcls, ({ creations }, response) =>
     creations.map((acl, index) => ({
@@ -227,14 +227,16 @@ export const changesByApi: ReadonlyMap<number, Describe<Api>> = new Map([
   entry(removeRaftVoter, ({ voterId }, outcome) => [{ outcome, describe: () => `remove voter ${voterId}` }]),
   entry(unregisterBroker, ({ brokerId }, outcome) => [{ outcome, describe: () => `unregister broker ${brokerId}` }]),
   entry(unregisterController, ({ controllerId }, outcome) => [{ outcome, describe: () => `unregister controller ${controllerId}` }]),
-  // A broker repeats this request until it finds the controller.
+  // Do not audit NOT_CONTROLLER, because a broker repeats this request until it finds the controller.
   entry(brokerRegistration, ({ brokerId, listeners }, outcome) => {
     const describe = () => `register broker ${brokerId} at ${cut(listeners.map(({ host, port }) => `${host}:${port}`).join(', '))}`;
     return outcome.errorCode === 'NOT_CONTROLLER' ? [] : [{ outcome, describe }];
   }),
 ]);
 
-/** The changes of an OffsetCommit request that resets offsets. Only the group coordinator can tell it from the commit of a consumer. */
+/**
+ * The changes of an OffsetCommit request that resets offsets. Only the group coordinator can distinguish a reset from a consumer's commit.
+ */
 export function offsetResets(
   { groupId, topics }: OffsetCommitRequest,
   results: OffsetCommitResponseInput['topics'],

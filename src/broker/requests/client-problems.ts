@@ -10,8 +10,8 @@ const maxRefusals = 200;
 /** Maximum age of a reported problem. */
 const maxAgeMs = 15 * 60_000;
 /**
- * APIs whose GROUP_ID_NOT_FOUND is no problem, because admin clients try them to find the type of a group. If the group does not exist,
- * their last request, DescribeGroups, fails too.
+ * APIs whose GROUP_ID_NOT_FOUND is not reported, because admin clients try them to find the type of a group. If the group does not exist,
+ * the client's final DescribeGroups request fails too.
  */
 const apisOfOneGroupType: ReadonlySet<string> = new Set(['ConsumerGroupDescribe', 'ShareGroupDescribe', 'StreamsGroupDescribe']);
 
@@ -39,12 +39,12 @@ export interface ClientWithErrors {
 /** The recent errors of clients, including disconnected clients. The number of clients and errors is limited. */
 export class ClientProblems {
   readonly #clock: Clock;
-  /** By the request counts of the connection. The client with the newest error is the last one. */
+  /** Keyed by the object that holds the request counts of the connection. The client with the newest error comes last. */
   readonly #clients = new BoundedMap<object, FailingClient>(maxClients);
   readonly #refusals = new BoundedMap<string, Refusal>(maxRefusals);
   readonly #onProblem: ((text: string) => void) | undefined;
 
-  /** @param onProblem gets a sentence for each error and refusal */
+  /** @param onProblem called with a message for each error and refusal */
   constructor(clock: Clock, onProblem?: (text: string) => void) {
     this.#onProblem = onProblem;
     this.#clock = clock;

@@ -138,7 +138,7 @@ function decodeIpAddress(bytes: Buffer): string {
 }
 
 function unwrapResponse({ errorCode, responseData }: EnvelopeResponse): Buffer {
-  // This broker has decoded or encoded the request, so the other one lacks its API or version.
+  // The request is valid, because this broker has decoded or encoded it. So the other broker does not support its API or version.
   if (errorCode === 'INVALID_REQUEST')
     throw new KafkaError('UNSUPPORTED_VERSION', 'the broker that handles this request runs an older version; upgrade all brokers first');
   if (errorCode !== 'NONE') throw new KafkaError(errorCode);

@@ -327,7 +327,7 @@ describe('Envelope', () => {
     ]);
   });
 
-  test('a restarted broker serves no forwarded request of a client before it has read the latest ACLs', async () => {
+  test('a restarted broker does not serve a forwarded client request until it has read the latest ACLs', async () => {
     const broker = await TestBroker.start({
       properties: { 'authorizer.class.name': 'StandardAuthorizer', 'allow.everyone.if.no.acl.found': 'true' },
     });
@@ -512,7 +512,7 @@ test('a long response of any API is encoded in several ticks', async () => {
   expect(response.topics).toHaveLength(1_000);
 });
 
-test('a request has no effect until the connection has reserved the memory that it decodes to', async () => {
+test('a request has no effect until the connection has reserved the memory for its decoded form', async () => {
   const broker = await TestBroker.start();
   const asked: number[] = [];
   const client = Object.assign(new FakeClient(), { reserveDecoded: (bytes: number) => asked.push(bytes) > 1 });

@@ -30,25 +30,28 @@ import { andThen, errorResponseTo, type Request, type Serve } from './request.ts
 import { RequestLatencies } from './request-latencies.ts';
 import { createPipeline, type StageDependencies } from './stages.ts';
 
-/** A handler needs up to 4 µs for an element. See `cannotPause`. */
+/** Maximum number of list elements in a request whose handler has `cannotPause`. A handler needs up to 4 µs per element. */
 const maxElementsWithoutPause = 30_000;
 
 /** A request that decodes to less than this has about 30 list elements. */
 const smallRequestBytes = 8 * 1024;
 
-/** What is decided once for each API. */
+/** The per-API data of the dispatcher, computed once. */
 interface Route {
   readonly handler: Handler;
   readonly serve: Serve;
   readonly hasLargeResponses: boolean;
-  /** What a request may decode to. The requests of brokers do not depend on the memory, because a broker cannot split them. */
+  /**
+   * Limits on the decoded size of a request. The limits for brokers do not depend on the memory, because a broker cannot split its
+   * requests.
+   */
   readonly limits: { readonly ofClients: InputLimits; readonly ofBrokers: InputLimits };
 }
 
 interface ConnectionState {
-  /** Serves all requests until the login or the client id changes. It remembers no rights. */
+  /** Reused for all requests until the login or the client id changes. It caches no authorization results. */
   caller: Caller;
-  /** The request that is decoded, and starts in a later tick. */
+  /** A request that is already decoded, but starts in a later tick. */
   deferred: { readonly frame: Buffer; readonly request: Request } | undefined;
 }
 
@@ -56,7 +59,7 @@ export interface DispatcherOptions extends StageDependencies {
   readonly handlers: readonly Handler[];
   readonly clientLogins: Pick<ClientLogins, 'intercept'>;
   readonly clientProblems: ClientProblems;
-  /** What the request of a client may decode to. Default: the limits of a broker with enough memory. */
+  /** Limits on the decoded size of a client's request. Default: the limits of a broker with enough memory. */
   readonly inputLimits?: InputLimits;
 }
 
@@ -122,7 +125,7 @@ export class Dispatcher {
   async dispatchForwarded(frame: Buffer, client: Pick<Caller, 'principal' | 'remote'>): Promise<Buffer | null> {
     const header = decodeRequestHeader(frame);
     const route = this.#routeOf(header);
-    // Brokers forward neither the requests of brokers, nor requests that only concern a connection.
+    // Brokers do not forward inter-broker requests, or requests that concern only a connection.
     if (route === undefined || route.handler.access === 'broker' || route.handler.access === 'anyone')
       throw new ProtocolError(`API ${header.apiKey} version ${header.apiVersion} cannot be forwarded`);
     const { handler, serve } = route;
@@ -191,7 +194,10 @@ export class Dispatcher {
     });
   }
 
-  /** Decodes a request of a connection. Returns undefined if it must wait for memory or for a later tick. The connection then passes it again. */
+  /**
+   * Decodes a request of a connection. Returns undefined if the request must wait for memory or for a later tick. The connection then
+   * dispatches the same frame again.
+   */
   #admit(
     route: Route,
     frame: Buffer,

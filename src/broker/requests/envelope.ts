@@ -13,7 +13,8 @@ export const handleEnvelope = handler(
   async (request, { caller }, dispatcher: () => Dispatcher): Promise<ResponseInput<typeof envelope>> => {
     try {
       const client = readClientFromEnvelope(request);
-      // All brokers have the same access, but each may use only its own id, for example in the Fetch request of a follower.
+      // If the Envelope names a broker, use the principal of the sender instead. All brokers have the same access, but each may use only
+      // its own id, for example in a follower's Fetch request.
       const principal = brokerIdOf(client.principal) === undefined ? client.principal : caller.principal;
       return {
         responseData: await dispatcher().dispatchForwarded(request.requestData, { ...client, principal }),

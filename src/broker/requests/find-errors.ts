@@ -47,7 +47,7 @@ export function findErrors(response: object, topicOf: (topicId: string) => strin
 
 function findTopic(part: ResponsePart, topicOf: (topicId: string) => string | undefined): string | undefined {
   const { topic, topicName, topicId, name } = part;
-  // Other parts of responses also have names, for example settings.
+  // Use `name` only for a topic, because other parts of responses, such as configs, have names too.
   const isTopic = topicId !== undefined || 'partitions' in part || 'partitionResponses' in part;
   for (const value of [topic, topicName, isTopic ? name : undefined]) if (typeof value === 'string' && value !== '') return value;
   return topicId === undefined ? undefined : topicOf(topicId);

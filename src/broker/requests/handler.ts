@@ -30,8 +30,8 @@ export interface HandlerOptions<A extends Api, Dependencies = void> {
   /** With location 'controller', returns whether this broker must handle the request itself. By default, it forwards all requests. */
   readonly isLocal?: (request: RequestOf<A>) => boolean;
   /**
-   * Whether the handler works through a whole request in one step, for example as one decision of a coordinator. Its requests may have fewer
-   * list elements.
+   * Whether the handler processes a whole request in one step, for example as one decision of a coordinator. Its requests have a lower
+   * limit on list elements.
    */
   readonly cannotPause?: boolean;
   /** Whether a response has no more list elements than its request. The response to a small request is then encoded without steps. */

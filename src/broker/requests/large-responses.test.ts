@@ -8,7 +8,7 @@ const { scheduler } = Object.assign(new NodeClock(), { monotonic: () => 0 });
 const newClient = (connection = { closed: false }) => ({ connection }) as Caller;
 const waitForever = () => new Promise<never>(() => {});
 
-test('a hundred requests with long responses hold only two of them at a time', async () => {
+test('for a hundred requests with large responses, only two responses are in memory at a time', async () => {
   const responses = new LargeResponses([metadata], scheduler);
   let [held, mostHeld] = [0, 0];
   function* build(): Steps<void> {

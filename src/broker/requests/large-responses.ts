@@ -5,7 +5,10 @@ import type { Caller } from './caller.ts';
 /** The APIs that describe the state of the cluster. A request of a few bytes can have a response of many megabytes. */
 const describingApis = /^(Metadata|OffsetFetch|List(?!Offsets))|Describe/;
 
-/** Builds only a few large responses of each API at a time. The memory budget cannot count them, because their size is known too late. */
+/**
+ * Builds only a few large responses of each API at a time. The memory budget cannot limit them, because their size is known only after they
+ * are built.
+ */
 export class LargeResponses {
   readonly #limits: ReadonlyMap<Api, PausedWorkLimit>;
 

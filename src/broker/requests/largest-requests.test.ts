@@ -66,7 +66,7 @@ test('a share consumer may acknowledge 25,000 records one by one', async () => {
   expect(isHandled).toBe(true);
 });
 
-test('a request with too many elements is reported with its API, the limit and a way out', async () => {
+test('a request with too many elements is reported with its API, the limit and a remedy', async () => {
   const result = await send(request(offsetCommit, 9, { ...member, topics: Array(15_001).fill(offsets) }));
 
   expect(result).toEqual({

@@ -75,7 +75,8 @@ export class LocalCluster implements Cluster {
   async send<A extends Api>(to: Recipient, api: A, request: RequestInput<A>, options: SendOptions = {}): Promise<ResponseOf<A>> {
     checkLogin(this.#login);
     const response = await this.#send(to, api, request, options);
-    // Other responses are still returned, so that the client learns the outcome of its changes.
+    // Check the login again only for fetches. Other responses are returned even if it has ended, so that the client learns the outcome of
+    // its changes.
     if (api.key === fetch.key || api.key === shareFetch.key) checkLogin(this.#login);
     return response;
   }
@@ -108,7 +109,7 @@ export class LocalCluster implements Cluster {
       const response = await dispatcher.dispatchLocal(api, withDefaults(api.request, request) as never, this.#caller);
       const { scheduler } = dispatcher.clock;
       const complete = withDefaults(api.response, response) as ResponseOf<A>;
-      // The caller probably needs even longer to process a long response.
+      // Yield to the event loop, because the caller probably needs even longer to process a long response.
       await scheduler.pause();
       return complete;
     } catch (error) {

@@ -2,8 +2,8 @@ import type { Scheduler, Task } from '#platform';
 import type { Caller } from './caller.ts';
 
 /**
- * Runs the part of a request that must take effect in the order of its connection, such as the appends of a Produce request. If it pauses,
- * these parts of later requests wait for it. In Kafka, this applies to whole requests.
+ * Runs the part of a request that must take effect in the order of its connection, such as the appends of a Produce request. If this part
+ * pauses, the corresponding parts of later requests wait for it. Kafka orders whole requests this way.
  */
 export function runInOrder<Result>(task: Task<Result>, { connection }: Caller, scheduler: Scheduler): Result | Promise<Result> {
   const earlier = connection?.pausedWork;

@@ -19,9 +19,9 @@ export interface StageDependencies {
   readonly image: () => MetadataImage;
   readonly quotas: ClientQuotas;
   readonly catchUpGate: CatchUpGate;
-  /** Closed until the broker has applied its init file. Undefined without one. */
+  /** Closed until the broker has applied its init file. Undefined if there is no init file. */
   readonly initGate?: CatchUpGate | undefined;
-  /** Whether a listener serves clients only the state of the quorum. Default: no listener does. */
+  /** Whether clients can read only the quorum state on a listener. Default: false for all listeners. */
   readonly isOnlyForBrokers?: (listenerName: string) => boolean;
   /** Whether the cluster is formed. Until then, only handlers with `beforeFormed` respond. */
   isFormed(): boolean;
@@ -40,7 +40,7 @@ export interface StageDependencies {
  */
 type Stage = (next: Serve, dependencies: StageDependencies, handler: Handler) => Serve;
 
-/** Builds the path of the requests of one API, however they arrive. The first stage is the outermost. */
+/** Builds the pipeline for all requests of one API, whatever their origin. The first stage is the outermost. */
 export function createPipeline(handler: Handler, dependencies: StageDependencies): Serve {
   const stages: Stage[] = [
     rejectClients,
@@ -74,8 +74,9 @@ function rejectClients(next: Serve, { isOnlyForBrokers }: StageDependencies, { a
 }
 
 /**
- * Waits until this broker has the metadata that a request needs: topics, features, or the ACLs of the client. After a timeout, it closes the
- * connection, so that the client tries another broker. Other requests fail with BROKER_NOT_AVAILABLE, which is retriable.
+ * Waits until this broker has the metadata that a request needs: topics, features, or the ACLs of the client. After a timeout, it closes
+ * the connection, so that the client tries another broker. Requests without a connection fail with BROKER_NOT_AVAILABLE, which is
+ * retriable.
  */
 function awaitMetadata(next: Serve, { catchUpGate, authorizer, isFormed }: StageDependencies): Serve {
   const mustWait = ({ origin, handler: { afterCatchUp, access, beforeFormed, location }, context }: Request): boolean => {
@@ -206,7 +207,7 @@ function respondWithErrors(next: Serve, dependencies: StageDependencies): Serve 
   };
 }
 
-/** Checks the access that the API needs, and that a request which names a broker as its sender comes from this broker. */
+/** Checks the access that the API needs. If a request names a broker as its sender, also checks that this sender is genuine. */
 function authorize(next: Serve, _dependencies: StageDependencies, handler: Handler): Serve {
   if (handler.sender === undefined && (handler.access === 'anyone' || handler.access === 'per resource')) return next;
   return (request) => {
@@ -214,7 +215,7 @@ function authorize(next: Serve, _dependencies: StageDependencies, handler: Handl
     context.caller.authorizeApi(handler.access);
     const sender = handler.sender?.(body, context);
     if (sender === undefined || sender === context.caller.brokerId) return next(request);
-    // If the ACLs deny the request too, the audit log records the denial.
+    // Check the ACLs before rejecting, so that the audit log records the denial if they deny the request too.
     context.caller.authorize('cluster-action', 'cluster');
     throw new KafkaError('CLUSTER_AUTHORIZATION_FAILED', 'only a broker of this cluster may send this request');
   };
@@ -228,7 +229,7 @@ function respondWithError(request: Request, thrown: unknown, { log, onFatalError
     return 'close';
   }
   const error = thrown instanceof NetworkError ? toTimeoutError(thrown) : asKafkaError(thrown);
-  // As in Kafka, a request also gets this error if it is too large for the log of a coordinator. That is no bug of the broker.
+  // Do not log a request that is too large for the log of a coordinator. It gets this error as in Kafka, and is not a bug in the broker.
   if (error.errorName === 'UNKNOWN_SERVER_ERROR' && !isTooLargeError(error.cause))
     log.error({ api, error: String(thrown), stack: (thrown as Error)?.stack }, 'unexpected error in a request handler');
   return errorResponseTo(request, error);

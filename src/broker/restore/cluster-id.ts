@@ -1,6 +1,6 @@
 /**
- * The id of a restored cluster. Brokers on separate servers are restored one by one, but need identical metadata logs. So the id carries
- * all input that differs between two runs, and a fingerprint of the result.
+ * The id of a restored cluster. Brokers on separate servers are restored one by one, but need identical metadata logs. So the id encodes
+ * every input that could differ between two runs, and a fingerprint of the result.
  */
 import { createHash } from 'node:crypto';
 import { type Random, SeededRandom } from '#platform';
@@ -19,12 +19,12 @@ export interface ClusterOrigin {
 
 export function newOrigin(random: Random, headSequence: number): ClusterOrigin {
   const seed = Buffer.from(random.bytes(seedBytes));
-  // A command line would parse an id with a leading '-' as an option.
+  // Clear the top bit, because a command line would parse an id with a leading '-' as an option.
   seed[0]! &= 0x7f;
   return { seed, headSequence };
 }
 
-/** Returns the same numbers on all servers. */
+/** Returns a random generator that gives the same numbers on all servers. */
 export function randomOf({ seed }: ClusterOrigin): Random {
   return new SeededRandom(seed.toString('hex'));
 }

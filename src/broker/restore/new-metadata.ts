@@ -1,4 +1,4 @@
-/** Turns the metadata of a restore point into that of a new cluster after a clean shutdown. */
+/** Converts the metadata of a restore point into the metadata of a new, cleanly shut down cluster. */
 import {
   applyRecords,
   applyToView,
@@ -31,11 +31,13 @@ import { RestoreError } from './restore-error.ts';
 /** The epoch of all brokers. Their first registration gets a higher one. */
 export const initialBrokerEpoch = 1n;
 
-/** Clients of the lost cluster may know leader epochs from after the restore point, and would ignore lower ones. */
+/**
+ * Number of leader epochs to skip. Clients of the lost cluster may know epochs from after the restore point, and would ignore lower epochs.
+ */
 const skippedLeaderEpochs = 1000;
 /**
- * Producers of the lost cluster may have ids from after the restore point. The lost cluster may itself be a restore of the same point, so
- * the new ids start in a random block.
+ * Number of producer ids to skip, because producers of the lost cluster may have ids from after the restore point. The new ids start in a
+ * random block, because the lost cluster may itself be a restore of the same point.
  */
 const skippedProducerIds = 1_000_000_000n;
 const producerIdBlocks = { count: 1_000_000, size: 1_000_000n };
@@ -48,7 +50,7 @@ export interface ClusterShape {
   readonly count: number;
   /** The id of the first broker. The others get the next ids. Default: 1. */
   readonly firstId?: number | undefined;
-  /** For all topics except the internal ones. Default: that of each topic, at most `count`. */
+  /** Applies to all topics except the internal ones. Default: each topic's own replication factor, at most `count`. */
   readonly replicationFactor?: number | undefined;
   readonly excludedTopics?: readonly string[] | undefined;
   /** The configs with which the new brokers start, if they are known. */
@@ -101,7 +103,8 @@ export function* createMetadata(
     ...brokers.map(brokerRecord),
     { name: 'ProducerIdsRecord', value: { brokerId: -1, brokerEpoch: -1n, nextProducerId } },
     ...clusterConfigRecords(old, 'bucket.take.over', takeOver),
-    // The old cluster may have had it as a flag. With a shorter retention, the new one would delete restore points.
+    // Store the retention as a cluster config, because the old cluster may have set it only as a flag. With a shorter retention, the new
+    // cluster would delete restore points.
     ...(retentionMs > configs.broker(old, 'bucket.retention.ms')
       ? clusterConfigRecords(old, 'bucket.retention.ms', String(retentionMs))
       : []),
@@ -123,7 +126,10 @@ export function* createMetadata(
   return { image: stopped.image, firstProducerId, notes };
 }
 
-/** The defaults for topics that the new brokers would not have. A value that the operator has given to them is a choice, and wins. */
+/**
+ * Finds the topic defaults of the old cluster that the new brokers would lack. A value that the operator has set on the new brokers takes
+ * precedence.
+ */
 function findMissingDefaults(defaults: ReadonlyMap<string, string>, old: MetadataImage, { properties }: ClusterShape): [string, string][] {
   const configs = new EffectiveConfigs({ nodeId: -1, ...(properties && { properties }) });
   return [...defaults].filter(([name, value]) => {
@@ -140,7 +146,10 @@ function topicDefaultRecords(topic: string, defaults: readonly [string, string][
   }));
 }
 
-/** The controller must know the brokers. Otherwise it would take their start for an unclean shutdown, and add replicas to them. */
+/**
+ * Creates the registration of a new broker. Without it, the controller would treat the first start as one after an unclean shutdown, and
+ * add replicas to the broker.
+ */
 function newBroker(id: number, random: Random): BrokerImage {
   return {
     id,
@@ -158,7 +167,7 @@ function newBroker(id: number, random: Random): BrokerImage {
   };
 }
 
-/** False for all that refers to the old brokers. */
+/** Whether a metadata record is copied to the new cluster. False for every record that refers to the old brokers. */
 function isKept({ name, value }: MetadataRecord, excludedTopics: readonly string[]): boolean {
   if (name === 'RegisterBrokerRecord' || name === 'RegisterControllerRecord' || name === 'TopicRecord' || name === 'PartitionRecord')
     return false;

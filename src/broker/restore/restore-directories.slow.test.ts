@@ -207,7 +207,7 @@ test('a share group gets exactly the records that it has not acknowledged', () =
     expect((await claim(restored)).values).toEqual(['locked', 'waiting', 'new']);
   }));
 
-test('an excluded topic leaves no committed offsets for a later topic of its name', () =>
+test('an excluded topic leaves no committed offsets that a later topic with the same name would inherit', () =>
   withOrders(1, async (old) => {
     await commitAsNonMember(old.client, 'billing', [{ topic: 'orders', partition: 0, offset: 1n }]);
 
@@ -249,7 +249,7 @@ test('brokers that are restored one by one form a cluster, but only with the sam
     for (const partition of [0, 1, 2]) expect((await restored.read('orders', partition)).values).toEqual([`0:order ${partition}`]);
   }));
 
-test('an interrupted restore cannot start, and continues at its point without the finished partitions', () =>
+test('after an interrupted restore no broker starts, and a rerun uses the same point and skips finished partitions', () =>
   withOrders(1, async (old) => {
     await createTopic(old.client, { name: 'large' });
     for (const value of 'ab') await old.produce('large', [value.repeat(300_000)]);
@@ -277,7 +277,7 @@ test('an interrupted restore cannot start, and continues at its point without th
     expect((await restored.read('large')).highWatermark).toBe(2n);
   }));
 
-test('a restore that loses its power at any time cannot start, until it is repeated', () =>
+test('after a power failure at any time during a restore, no broker starts until the restore is repeated', () =>
   withOrders(1, async (old) => {
     await old.produce('orders', [...'abc']);
     await deleteRecordsBefore(old.client, [{ topic: 'orders', partition: 0, offset: 2n }]);

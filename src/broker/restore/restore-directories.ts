@@ -21,12 +21,15 @@ import {
 } from './targets.ts';
 
 const mib = 1024 * 1024;
-/** A large partition needs up to 24 MiB of memory while it is read. Small ones mostly wait for requests and fsyncs. */
+/**
+ * Number of partitions restored in parallel. A large partition needs up to 24 MiB of memory while it is read. Small partitions mostly wait
+ * for requests and fsyncs.
+ */
 const parallelPartitions = { large: 4, small: 32 };
 const smallPartitionBytes = mib;
-/** Nobody reads the logs during a restore. */
+/** The tail cache is small, because nothing reads the logs during a restore. */
 const tailCacheBytes = 8 * mib;
-/** After a crash, the next run downloads the partitions again that were finished within this time. */
+/** Interval between checkpoints. After a crash, the next run downloads the partitions finished since the last checkpoint again. */
 const checkpointIntervalMs = 2000;
 
 export interface RestoreOptions extends ClusterShape {
@@ -43,7 +46,7 @@ export interface RestoreOptions extends ClusterShape {
   readonly signal?: AbortSignal | undefined;
   /** Called before the first write. */
   onPlan?(plan: RestorePlan): void | Promise<void>;
-  /** @param bytes of {@link RestorePlan.bytes}, including those of an earlier run */
+  /** @param bytes the completed part of {@link RestorePlan.bytes}, including the bytes of an earlier run */
   onProgress?(bytes: number): void;
 }
 
@@ -52,7 +55,7 @@ export interface RestorePlan {
   readonly clusterId: string;
   /** The metadata of the new cluster. */
   readonly image: MetadataImage;
-  /** About the size of the download. */
+  /** Approximate size of the download. */
   readonly bytes: number;
   /** Sentences for the user. */
   readonly notes: readonly string[];
@@ -153,7 +156,7 @@ async function writeDirectories(content: Content, partitions: readonly RestoredP
   try {
     for (const { id, disk, path } of targets) {
       const configFor = (topic: string) => (topic === metadataTopicName ? metadataLogConfig : configs.logConfig(image, topic));
-      // The room is checked already, and a slow fsync must not make the disk count as hung.
+      // Allow the disk reserve: the free space is already checked, and a slow fsync must not make the disk count as hung.
       directories.set(
         id,
         await LogDirectory.open({ platform: { ...platform, disk }, path, configFor, tailCacheBytes, usesReserve: () => true }),
@@ -170,7 +173,7 @@ async function writeDirectories(content: Content, partitions: readonly RestoredP
     checkpoints.cancel();
     await platform.clock.scheduler.forEach(directories.values(), (directory) => directory.close({ brokerEpoch: initialBrokerEpoch }));
   }
-  // A directory whose disk is full closes without an error.
+  // Check for the clean shutdown marker, because a directory whose disk is full closes without an error.
   const unclean = targets.find(({ disk, path }) => readCleanShutdownMarker(disk, path) === undefined);
   if (unclean !== undefined) throw new RestoreError(`could not save ${unclean.path}. Free some space on its disk, and restore again`);
 }

@@ -22,7 +22,10 @@ import { RestoreError } from './restore-error.ts';
 import { type RestoreTarget, readMarker } from './targets.ts';
 
 const pollIntervalMs = 500;
-/** An election spoils cuts for a moment. After a longer time without a complete one, only the operator can choose between them. */
+/**
+ * An election makes cuts incomplete for a moment. If there is no complete cut for longer than this, only the operator can choose which cut
+ * to restore.
+ */
 const maxIncompleteMs = 60_000;
 const fullBucket =
   'the bucket is full. Make room, or run the command restore, which needs none. The restored cluster then deletes what has expired';

@@ -11,7 +11,7 @@ export interface RestoreTarget {
   readonly path: string;
 }
 
-/** Says how to continue an interrupted restore. */
+/** The marker file with the information needed to continue an interrupted restore. */
 export interface RestoreMarker {
   /** The options that have selected the point, as JSON. */
   readonly choice: string;
@@ -52,7 +52,10 @@ export function checkRoom(targets: readonly RestoreTarget[], bytesOf: (brokerId:
     );
 }
 
-/** Keeps brokers from starting in the directory. Deletes the files of an interrupted restore with other content. @throws DiskError ELOCKED */
+/**
+ * Marks a directory as unfinished, so that no broker starts in it. Deletes the files of an interrupted restore that had different content.
+ * @throws DiskError ELOCKED
+ */
 export async function markUnfinished(target: RestoreTarget, content: Omit<RestoreMarker, 'brokerId'>): Promise<void> {
   const { id: brokerId, disk, path } = target;
   disk.makeDirectory(path);
@@ -77,7 +80,10 @@ export async function markFinished({ disk, path }: RestoreTarget, isSecure: bool
   await disk.syncDirectory(path);
 }
 
-/** Leaves out what a new volume has, and what `--secure` and `--restore-if-empty` create before the restore. */
+/**
+ * Lists the files of a directory. Ignores those that a new volume has, and those that `--secure` and `--restore-if-empty` create before the
+ * restore.
+ */
 function listContent({ disk, path }: RestoreTarget): string[] {
   const isContent = (name: string) =>
     !['lost+found', ownFiles.security].includes(name) &&

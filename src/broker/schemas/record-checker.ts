@@ -9,7 +9,7 @@ import type { Answer, Question, SchemaLookups } from './schema-lookups.ts';
 
 /** Maximum number of different schemas for the keys or the values of one batch. */
 export const maxSchemasPerBatch = 1000;
-/** A response can have 1000 messages, and names in a schema can be long. */
+/** Maximum length of a text in an error message. A response can have 1000 messages, and names in a schema can be long. */
 const maxTextLength = 300;
 
 export interface CheckedTopic {
@@ -21,7 +21,7 @@ export interface CheckedTopic {
 
 /** Checks the keys or the values of one batch. It keeps each schema until the end, so a repeated pass needs no further look-up. */
 export class RecordChecker {
-  /** The schemas that the checked records need, and that the caller must find. Their records count as valid so far. */
+  /** The schemas that the caller must still look up for the checked records. Until then, these records count as valid. */
   readonly questions = new Map<SchemaId, Question>();
   readonly answers = new Map<SchemaId, Answer>();
   /** Whether records were not checked, because the batch has too many schemas. */
@@ -51,7 +51,7 @@ export class RecordChecker {
     return subject !== undefined && codec!.subjects.has(subject);
   }
 
-  /** Returns why a record is invalid, with the fix. Tombstones and null keys are valid. Returns a promise if that takes long. */
+  /** Returns why a record is invalid, and how to fix it. Tombstones and null keys are valid. Returns a promise if the check is slow. */
   check(record: LogRecord): string | undefined | Promise<string | undefined> {
     const part = this.#part;
     if (record.value === null || record[part] === null) return undefined;
@@ -109,7 +109,7 @@ export class RecordChecker {
     return name && qualifySubject(this.#context, strategy === 'RecordNameStrategy' ? name : `${this.#topic}-${name}`);
   }
 
-  /** Names no other subjects of the schema, because the producer may not have the right to see them. */
+  /** The message does not list the other subjects of the schema, because the producer may not be authorized to see them. */
   #explainSubject({ id, allSubjects }: Codec, subject: string): string {
     const start = `The ${this.#part} has schema id ${id}, which`;
     const shown = truncateText(subject, maxTextLength);

@@ -7,7 +7,7 @@ const maxIds = 100;
 
 /**
  * Collects the schema ids of a batch during the pass that checks its structure. So a batch with known ids needs no second pass, and no
- * second decompression. The scan only finds out that a batch is valid. In all other cases, `RecordChecker` decides.
+ * second decompression. The scan can only prove that a batch is valid. In all other cases, `RecordChecker` decides.
  */
 export class SchemaIdScan implements RecordObserver {
   readonly key: PartScan | undefined;
@@ -36,7 +36,7 @@ export class SchemaIdScan implements RecordObserver {
 /** The ids of the keys or the values. */
 class PartScan {
   readonly ids: SchemaId[] = [];
-  /** False if a record may have no id, or one that is not in {@link ids}. */
+  /** False if a record may have no id, or an id that is not in {@link ids}. */
   isComplete = true;
   readonly #headerName: Pattern;
   /** Whether the last schema header of the current record has a GUID. */
@@ -77,7 +77,9 @@ class PartScan {
   }
 }
 
-/** At least four bytes to look for. Compares four at a time, because Buffer.compare costs more than the rest of the scan. */
+/**
+ * A byte pattern of at least four bytes. It is compared four bytes at a time, because Buffer.compare costs more than the rest of the scan.
+ */
 class Pattern {
   readonly length: number;
   readonly #words: Int32Array;

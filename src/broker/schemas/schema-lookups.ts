@@ -3,37 +3,40 @@ import type { Codec, SchemaCodecs } from '#schemas';
 import { RegistryError } from '#schemas/model/errors.ts';
 import type { SchemaId } from '#schemas/model/wire.ts';
 
-/** Together, these allow 40 reads per second for ids that are unknown, or that failed validation. */
+/** Together, `parallelReads` and `pauseAfterMissMs` allow 40 reads per second for ids that are unknown or failed validation. */
 const parallelReads = 4;
 const pauseAfterMissMs = 100;
 const maxQueuedReads = 200;
-/** How long a topic that only logs reuses the result of such a read. */
+/** How long a topic with `schema.validation.action=log` reuses the lookup result for an unknown or failed id. */
 const reuseMs = 1000;
-/** How long a topic that only logs does not wait for the registry after a failure. */
+/** After a registry failure, a topic with `schema.validation.action=log` does not wait for the registry for this long. */
 const skipAfterFailureMs = 10_000;
 
 /** The result of a look-up. */
 export interface Answer {
   /** Undefined if the registry has no such schema. */
   readonly codec: Codec | undefined;
-  /** False if the codec is from the cache. Only a confirmed answer may fail a record, because the schema may just have been registered. */
+  /**
+   * False if the codec is from the cache. A record may be rejected only on a confirmed answer, because the schema may just have been
+   * registered.
+   */
   readonly isConfirmed: boolean;
 }
 
-/** A schema id of a record. `context` is that of its topic. */
+/** A schema id to look up for a record. `context` is the schema context of its topic. */
 export interface Question {
   readonly id: SchemaId;
   readonly context: string;
-  /** Whether the cached schema would fail a record. */
+  /** Whether the cached schema would reject a record. */
   readonly needsConfirmation: boolean;
 }
 
-/** Finds the schemas of produced records. Limits the rate of reads that do not help, so that producers cannot flood the registry. */
+/** Looks up the schemas of produced records. Rate-limits reads for unknown or failed ids, so that producers cannot flood the registry. */
 export class SchemaLookups {
   readonly #clock: Clock;
   readonly #openCodecs: () => Promise<SchemaCodecs>;
   readonly #permits = new Semaphore(parallelReads);
-  /** Reads that have not started. Callers can share them, because they will see each registration that has completed by now. */
+  /** Reads that have not started. Callers can share them, because such a read sees every schema that is registered by now. */
   readonly #queued = new Map<string, Promise<Answer>>();
   readonly #misses = new BoundedMap<string, { readonly answer: Answer; readonly at: number }>(100);
   #codecs: SchemaCodecs | undefined;
@@ -62,7 +65,10 @@ export class SchemaLookups {
     }
   }
 
-  /** {@link find} for a topic that only logs. It does not slow down producers that send bad ids, or wait for a registry that has failed. */
+  /**
+   * Like {@link find}, for a topic with `schema.validation.action=log`. It does not slow down producers that send bad ids, or wait for a
+   * registry that has failed.
+   */
   async findQuickly(question: Question, until: number): Promise<Answer> {
     const now = this.#clock.monotonic();
     const miss = this.#misses.get(keyOf(question));

@@ -14,7 +14,7 @@ export interface SchemaServiceOptions {
   readonly hasBrokerSession: () => boolean;
   /** Sends requests with the rights of this broker. */
   readonly client: () => Cluster;
-  /** Limit for the state of the registry. The parsed schemas may take half as much in addition. */
+  /** Memory limit for the state of the registry. The parsed schemas may use another 50 % of this limit. */
   readonly maxBytes: number;
   /** The longest schema, with its references, that the registry may parse. Default: no limit but the registry's own. */
   readonly maxLength?: number | undefined;
@@ -55,7 +55,10 @@ export class SchemaService {
     return contextOfSetting(this.#options.image().configs.of('topic', topic).get(topicContextConfig));
   }
 
-  /** Sets the context of a topic, unless it has one or does not exist. @returns whether it did @throws KafkaError, NetworkError */
+  /**
+   * Sets the context of a topic, unless the topic already has a context or does not exist. @returns whether the context was set @throws
+   * KafkaError, NetworkError
+   */
   async storeContext(topic: string, context: string): Promise<boolean> {
     const { image, client, log } = this.#options;
     if (image().topics.byName(topic) === undefined || image().configs.of('topic', topic).has(topicContextConfig)) return false;

@@ -164,7 +164,7 @@ describe('schema validation', () => {
     expect((await write([a!, b!])).recordErrors).toEqual([{ batchIndex: 1, batchIndexErrorMessage: expect.stringContaining('subject B') }]);
   });
 
-  test('a new schema or subject passes at once, although it has just failed', async () => {
+  test('a newly registered schema or subject is accepted at once, although a record with it was just rejected', async () => {
     const { codeOf, registry } = await start(checksIds);
     expect([await codeOf([withId(3)]), await codeOf([withId(2)])]).toEqual(['INVALID_RECORD', 'INVALID_RECORD']);
 
@@ -217,7 +217,7 @@ describe('schema validation', () => {
     expect(broker.leader().traffic.schemaUncheckedBatches).toBe(2);
   });
 
-  test('the second batch of a new producer does not overtake a first one that must be retried', async () => {
+  test('the second batch of a new producer does not overtake the first batch while that must be retried', async () => {
     const { codeOf, registry } = await start(checksIds);
     const sendBoth = async () => [
       await codeOf([good], { producerId: 7n, producerEpoch: 0, baseSequence: 0 }),
@@ -262,7 +262,7 @@ describe('schema validation', () => {
     expect(await codeOf([{ value }], { compression: 'zstd' })).toBe('MESSAGE_TOO_LARGE');
   });
 
-  test('the action log appends invalid records, counts each, and logs once', async () => {
+  test('with schema.validation.action=log, invalid records are appended and counted, and logged once', async () => {
     const { broker, codeOf, registry } = await start({ ...checksPayloads, 'schema.validation.action': 'log' });
 
     for (let round = 0; round < 5; round++) expect(await codeOf([good, { value: 'text' }, withId(9)])).toBe('NONE');
@@ -271,7 +271,7 @@ describe('schema validation', () => {
     expect(broker.lines.filter((line) => line.includes('fail schema validation'))).toHaveLength(1);
   });
 
-  test('the action log waits only once for a registry that does not respond', async () => {
+  test('with schema.validation.action=log, the broker waits only once for a registry that does not respond', async () => {
     const { broker, codeOf, registry } = await start({ ...checksIds, 'schema.validation.action': 'log' });
     registry.state = 'hanging';
     expect(await codeOf([good])).toBe('NONE');

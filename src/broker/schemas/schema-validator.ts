@@ -53,7 +53,7 @@ export interface SchemaCheckSource {
   /** Monotonic time at which the request started its first schema validation. */
   readonly validationStartedAt: number;
   readonly clientId: string | null;
-  /** Users take turns in the record thread. */
+  /** The user who sent the request. The record thread serves users in turn. */
   readonly user: string;
 }
 
@@ -167,7 +167,7 @@ export class SchemaValidator {
     const reader = batch.read(memory, Number.POSITIVE_INFINITY, partition.log.config.maxMessageBytes + extraHeaderBytes);
     while (findings.count < maxErrors && (yield* reader.next())) {
       if (clock.monotonic() > validationStartedAt + maxValidationMs) {
-        // The records of others are no reason to refuse a batch for good.
+        // If the batch mostly waited for the records of other requests, fail with a retriable error instead of rejecting it.
         if (time.waitedMs - time.threadMs > maxValidationMs / 2) throw new RegistryError('OPERATION_TIMEOUT', 'The broker is too busy.');
         throw new KafkaError('MESSAGE_TOO_LARGE', `schema validation took more than ${maxValidationMs / 1000} s; send smaller batches`);
       }
@@ -187,7 +187,7 @@ export class SchemaValidator {
     return findings;
   }
 
-  /** Answers the questions of the checkers. Returns the number of ids that the registry does not have. */
+  /** Looks up the schemas that the checkers need. Returns the number of ids that the registry does not have. */
   *#lookUp(checkers: readonly RecordChecker[], { action }: SchemaValidation, until: number): Task<number> {
     let unknownIds = 0;
     for (const { questions, answers } of checkers)
@@ -200,7 +200,10 @@ export class SchemaValidator {
     return unknownIds;
   }
 
-  /** The log accepts any sequence number from a new producer. So its second batch could overtake a first one that was postponed. */
+  /**
+   * Rejects a batch while an earlier batch of its producer is postponed. The log accepts any sequence number from a new producer, so the
+   * second batch could overtake the first.
+   */
   #checkOrder(partition: Partition, batch: RecordBatch): void {
     if (this.#postponed.size === 0) return;
     const key = producerKey(partition, batch);

@@ -22,12 +22,12 @@ import { schemasTopic } from '#schemas/model/subjects.ts';
 
 /** Marks the records of the built-in registry. Other registries ignore headers. */
 const writeIdHeader = 'kafka-lite-cluster.write';
-/** The registry repeats whole attempts, so the client does not retry. */
+/** The client does not retry, because the registry retries the whole operation. */
 const requestTimeoutMs = 5_000;
 const readBytes = 1024 * 1024;
 const place = { topic: schemasTopic, partition: 0 };
 
-/** An unclean election would lose schemas, and give their ids again. */
+/** Disable unclean elections, because they would lose schemas and reuse their ids. */
 const managedConfigs = { 'cleanup.policy': 'compact', 'unclean.leader.election.enable': 'false', [managedByRegistry]: 'true' };
 /** A schema of the maximum length needs more than 1 MiB, because its quotes are escaped. */
 const maxMessageBytes = 4 * 1024 * 1024;
@@ -112,7 +112,7 @@ export class SchemasTopicLog implements SchemaLog {
   }
 
   append(topicId: string, offset: bigint, records: readonly EncodedRecord[], writeId: string): Promise<void> {
-    // The condition on the offset makes a producer id unnecessary.
+    // No producer id is needed, because each append is conditional on the end offset.
     const writer = createWriter(this.#cluster, { name: schemasTopic, id: topicId }, 0, {
       channel: `${schemasTopic}-append`,
       retryTimeouts: { leaderMs: 0, outcomeMs: requestTimeoutMs },

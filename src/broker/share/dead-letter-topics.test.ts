@@ -66,7 +66,7 @@ describe('dead-letter topics (KIP-1191)', () => {
     `__dlq.errors.message=${message}`,
   ];
 
-  test('rejected records, and those that no member accepts, are written to the topic with their origin', async () => {
+  test('rejected records, and records that no member accepts, are written to the dead-letter topic with their origin', async () => {
     await process(0, accept, reject, release);
     await process(2, release);
 
@@ -76,7 +76,7 @@ describe('dead-letter topics (KIP-1191)', () => {
     ]);
   });
 
-  test('with errors.deadletterqueue.copy.record.enable they have the original value', async () => {
+  test('with errors.deadletterqueue.copy.record.enable, dead letters have the original value', async () => {
     broker.commitMetadata(configRecord(groupType, 'workers', 'errors.deadletterqueue.copy.record.enable', 'true'));
 
     await process(0, reject, accept, reject);
@@ -84,7 +84,7 @@ describe('dead-letter topics (KIP-1191)', () => {
     expect((await deadLetters()).map(([value]) => value)).toEqual(['one', 'three']);
   });
 
-  test('they keep their headers, except those that would forge the origin', async () => {
+  test('dead letters keep the original headers, except those that would forge the origin', async () => {
     broker.commitMetadata(configRecord(groupType, 'workers', 'errors.deadletterqueue.copy.record.enable', 'true'));
     const headers = ['trace', '__dlq.errors.topic', 'trace', '__value_schema_id'].map((key) => ({ key, value: 'x' }));
     await process(0, accept);

@@ -84,7 +84,7 @@ export class DeadLetterTopics {
       } catch (thrown) {
         const error = asKafkaError(thrown);
         const details = { group: groupId, partition, records: pending.length, error: error.message };
-        // If the source is corrupt, the next leader may have an intact copy.
+        // Also retry if the source is corrupt, because the next leader may have an intact copy.
         if (!isRetriableFailure(thrown) && error.errorName !== 'CORRUPT_MESSAGE') {
           logger.error(details, 'could not write records of a share group to its dead-letter topic, archiving them');
           return;
@@ -112,7 +112,8 @@ export class DeadLetterTopics {
     let { count } = contents;
     while (count > 0 && !fits(count)) count >>= 1;
     const records = count > 0 ? toRecords(count) : [toRecord(letters[0]!, origin, undefined)];
-    // Without a producer id, a retry after an unknown outcome can write a dead letter twice. The next leader of the source could do so, too.
+    // A retry after an unknown outcome can write a dead letter twice, because no producer id is used. The next leader of the source
+    // partition could also write it again.
     const retryTimeouts = { leaderMs: leaderTimeoutMs, outcomeMs: requestTimeoutMs };
     const writer = createWriter(client(), topic, partition % topic.partitions.length, { retryTimeouts, newIdentity: 'never' });
     for (;;) {
@@ -120,7 +121,8 @@ export class DeadLetterTopics {
         await writer.write(records);
         return records.length;
       } catch (error) {
-        // Bad records are the usual dead letters. Without a value, they pass schema validation, and do not fail the rest of the batch.
+        // Drop the values that failed schema validation, which is common for dead letters. Without a value they pass, and do not fail the
+        // rest of the batch.
         const errors = error instanceof InvalidRecordsError ? error.recordErrors : [];
         const invalid = errors.filter(({ batchIndex }) => records[batchIndex]?.value);
         if (invalid.length === 0) throw error;
@@ -190,7 +192,7 @@ const originPrefix = '__dlq.errors.';
 /** The original keys and values of records, by offset. Records that are missing here are too large, or were deleted from the log. */
 interface Contents {
   readonly byOffset: ReadonlyMap<bigint, RecordContents>;
-  /** Number of records that were looked up, from the first one on. The others need another batch. */
+  /** Number of leading records that were looked up. The remaining records need another batch. */
   readonly count: number;
 }
 
@@ -266,7 +268,8 @@ function toRecord(
     key: contents?.key ?? null,
     value: contents?.value ?? null,
     headers: [
-      // A producer must not be able to forge the origin, because a resend writes to the topic that it names.
+      // Drop the origin headers of the source record, so that a producer cannot forge the origin. A resend writes to the topic that these
+      // headers name.
       ...(contents?.headers ?? []).filter(({ key }) => !key.startsWith(originPrefix)),
       ...Object.entries(headers).map(([name, value]) => ({ key: originPrefix + name, value: String(value) })),
     ],

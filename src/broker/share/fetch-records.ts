@@ -19,8 +19,8 @@ const strictMode = 1;
 const maxOpeningMs = 1_000;
 
 /**
- * Errors that clients expect for a partition in a ShareFetch response. The Java client fails after any other error, for example if there is
- * no share coordinator. After such an error, a fetch waits and tries again.
+ * Errors that clients expect for a partition in a ShareFetch response. The Java client fails on any other error, for example if there is no
+ * share coordinator. So after any other error, the fetch waits and tries again.
  */
 const fetchErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'NOT_LEADER_OR_FOLLOWER',
@@ -84,14 +84,15 @@ export async function fetchUntilDue(
     for (let isDue = false; ; ) {
       const limits = { maxRecords: request.maxRecords, maxBytes: request.maxBytes };
       const changes = new SharePartitionChanges({ clock, connection: caller.connection });
-      // Without a session with the controller, another broker may have taken over the partitions, and deliver the same records.
+      // Do not fetch without a session with the controller, because another broker may have taken over the partitions and may deliver the
+      // same records.
       if (!hasBrokerSession()) changes.retrySoon();
       for (const target of hasBrokerSession() ? order : []) {
         if (limits.maxRecords <= 0 || limits.maxBytes <= 0) break;
         await clock.scheduler.pause();
         try {
           const partition = findSharePartition(target, context, dependencies);
-          // If the session has ended, skip the partition, because nothing would close it.
+          // If the session has ended, skip the partition, because nothing would close the partition again.
           if (!share.sessions.isUsed({ groupId: member.groupId, ...target })) continue;
           const opening = share.partitions.open(member.groupId, partition);
           const opened = opening instanceof Promise ? await changes.openWithin(opening, startedAt + maxOpeningMs) : opening;
@@ -136,7 +137,7 @@ function mayReceive(caller: Caller, groupId: string): boolean {
   return !caller.connection?.closed && caller.hasValidLogin && caller.mayAsFilter('read', { group: groupId });
 }
 
-/** Reads records from the first available one on, and locks them for the member. Skips batches without records to deliver. */
+/** Reads records, starting at the first available record, and locks them for the member. Skips batches without records to deliver. */
 async function fetchPartition(
   partition: Partition,
   opened: OpenSharePartition,
@@ -163,7 +164,7 @@ async function fetchPartition(
       (options) => partition.read(options),
     );
     if (read.download !== undefined) return 'downloading';
-    // The member would not get these records, so their locks would remain until they expire.
+    // Lock nothing if the member can no longer receive records, because the locks would remain until they expire.
     if (!mayReceive(caller, groupId)) return { records: noRecords, acquired: [] };
     const batches = describeBatches(read);
     if (batches.length > 0) opened.countRead(read.records.length, Number(batches.at(-1)!.lastOffset - batches[0]!.firstOffset) + 1);

@@ -67,7 +67,7 @@ export class OpenSharePartition {
     this.#nextResetCheckAt = options.clock.monotonic() + resetCheckIntervalMs;
     this.#size.moveTo(options.memory.size);
     this.#scheduleExpiry();
-    // An earlier leader may not have written all of them.
+    // An earlier leader may not have written all dead letters.
     this.#writeDeadLettersLater();
   }
 
@@ -138,8 +138,8 @@ export class OpenSharePartition {
   }
 
   /**
-   * Closes the partition if the offsets of the group were reset. The next change would fail because of this, but without records to
-   * deliver, there is none. HTTP clients are not members of the group, so its offsets can be reset while they wait for records.
+   * Closes the partition if the offsets of the group were reset. The next state change would reveal the reset, but there is no change
+   * without records to deliver. HTTP clients are not members of the group, so its offsets can be reset while they wait for records.
    */
   async checkForReset(): Promise<void> {
     const { clock, key, states, stateEpoch, onFenced } = this.#options;
@@ -242,7 +242,7 @@ export class OpenSharePartition {
     const hasEndedWaits = this.#partition.expireLocks(this.config, this.#options.clock.monotonic());
     this.#scheduleExpiry();
     this.#saveLater();
-    // The end of a wait is not stored, so no save wakes the fetches.
+    // Wake the pending fetches here. The end of a wait is not stored, so no save would wake them.
     if (hasEndedWaits) this.#notify();
   }
 

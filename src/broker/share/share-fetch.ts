@@ -15,8 +15,8 @@ type PartitionResponse = ShareFetchResponseInput['responses'][number]['partition
 
 const noRecords = Buffer.alloc(0);
 /**
- * The current leader in responses that do not redirect the client. franz-go follows any other value after an error, even to a broker that does
- * not exist.
+ * The `currentLeader` of responses that do not redirect the client. After an error, franz-go follows any other value, even to a broker that
+ * does not exist.
  */
 export const noLeader = { leaderId: -1, leaderEpoch: -1 };
 
@@ -62,7 +62,7 @@ export const handleShareFetch = handler(
     if (request.shareSessionEpoch === 0 && connection !== undefined && brokerId === undefined)
       share.sessions.endOnDisconnect(groupId, memberId, (callback) => connection.onClose(callback));
     const results = new FetchedPartitions();
-    // Clients report a failed acknowledgement for each acknowledged partition that the response omits.
+    // Include each acknowledged partition in the response, because clients report a failed acknowledgement for any that is omitted.
     await acknowledgeAll(request.topics, { groupId, memberId }, context, dependencies, (target, error) => {
       results.of(target).acknowledgeError ??= error;
     });

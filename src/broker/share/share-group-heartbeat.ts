@@ -36,7 +36,7 @@ export const handleShareGroupHeartbeat = handler(
     const runAgain = async (): Promise<void> => {
       const { assignment, memberEpoch = 0 } = result.response;
       result = await run(memberEpoch);
-      // The member has not received the earlier assignment yet.
+      // Keep the assignment of the earlier result, because the member has not received it yet.
       result = { ...result, response: { ...result.response, assignment: result.response.assignment ?? assignment ?? null } };
     };
     if (result.isDeletingStates) {
@@ -84,7 +84,8 @@ async function initializePartitions(
       created.get(topic)!.push(partition);
     } catch (thrown) {
       const { errorName, message } = asKafkaError(thrown);
-      // AlterShareGroupOffsets has set the start offset, but the coordinator crashed before it was recorded in the group.
+      // Count the state as created: AlterShareGroupOffsets has set the start offset, but the coordinator crashed before recording that in
+      // the group.
       if (errorName === 'FENCED_STATE_EPOCH') created.get(topic)!.push(partition);
       else
         log.warn(

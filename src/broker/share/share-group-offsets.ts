@@ -56,7 +56,7 @@ export const shareGroupOffsetHandlers = [
         await topicCreator.waitForCoordinatorTopic(shareKeyType, context.caller);
       }
       const startedAt = clock.monotonic();
-      // A deletion that did not finish would later delete the new offsets.
+      // Finish any pending deletion first, because it would later delete the new offsets.
       if (found.some(isReadable)) await share.deleteStates(groupId, 'read', startedAt, context.caller);
       const responses = await clock.scheduler.map(
         found,

@@ -79,9 +79,8 @@ export class ShareGroups {
   }
 
   /**
-   * Deletes the states of the topics that a share group no longer reads, in the share coordinators. If this fails, the group coordinator
-   * still knows these topics. The next deletion, or the next member that joins, continues here.
-   *
+   * Deletes the share coordinators' states of the topics that a share group no longer reads. If this fails, the group coordinator still
+   * knows these topics. The next deletion, or the next member that joins, resumes the work.
    * Deletions for the same group run one after another. A late request of one deletion could otherwise delete the state of a new member.
    * @param access an operation for which the caller is authorized on the group
    * @param startedAt monotonic time at which the client's request arrived

@@ -58,7 +58,7 @@ export interface ShareSessionListener {
 export class ShareSessions {
   readonly #options: ShareSessionsOptions;
   readonly #listener: ShareSessionListener;
-  /** The session that was not used for the longest time is the first. */
+  /** The least recently used session comes first. */
   readonly #sessions = new Map<string, ShareSession>();
   /** Number of sessions that contain a partition of a group. */
   readonly #uses = new Map<string, number>();
@@ -127,7 +127,7 @@ export class ShareSessions {
     return this.#uses.has(`${partitionName(partition)}:${idKey(groupId)}`);
   }
 
-  /** The groups with a session that waits for records, or may still have locks. Workers over HTTP have sessions, but are no members. */
+  /** The groups with a session that waits for records or may still have locks. HTTP workers have sessions, but are not group members. */
   groupsInUse(): string[] {
     const since = this.#options.clock.monotonic() - this.#options.maxLockMs();
     const groups = new Map<unknown, string>();

@@ -104,7 +104,7 @@ describe('share groups', () => {
       await broker.pass(6_000);
     });
 
-    test('a waiting fetch gets a released record when its wait ends', async () => {
+    test("a waiting fetch gets a released record when the record's backoff ends", async () => {
       const startedAt = broker.world.nowMs;
 
       const response = await fetch('b', 0, { maxWaitMs: 20_000 });
@@ -113,7 +113,7 @@ describe('share groups', () => {
       expect(broker.world.nowMs - startedAt).toBeCloseTo(4_000, -3);
     });
 
-    test('a wait also ends while no member has a session', async () => {
+    test('the backoff of a released record also ends while no member has a session', async () => {
       await broker.pass(4_000);
 
       expect(offsetsIn(await fetch('b', 0))).toEqual(['0-1 x2']);
@@ -287,7 +287,7 @@ describe('share groups', () => {
     expect(offsetsIn(await fetch('b', 0, { maxWaitMs: 1_000 }))).toEqual(['0-0 x2']);
   });
 
-  test('when a connection between brokers is closed, HTTP clients that lock records through it keep them', async () => {
+  test('HTTP clients keep their locked records when the inter-broker connection that carried their requests closes', async () => {
     await join('a');
     const otherBroker = new FakeClient();
     otherBroker.principal = brokerPrincipal(2);
@@ -316,7 +316,7 @@ describe('share groups', () => {
     expect((await acknowledge('a', 2, 0n, 0n, accept)).responses[0]!.partitions[0]!.errorCode).toBe('NONE');
   });
 
-  test('a member can acknowledge its records while it gives up their partition, and afterwards', async () => {
+  test('a member can acknowledge its records during and after the revocation of their partition', async () => {
     await join('a');
     await fetch('a', 0);
     await broker.appendCommitted(buildBatch(['one', 'two']));
@@ -745,7 +745,10 @@ describe('share groups', () => {
   test.each([
     { blocksOthers: false, waitMs: 30_000 },
     { blocksOthers: true, waitMs: 1_000 },
-  ])('a long poll ends after $waitMs ms if others wait for the memory of its request: $blocksOthers', async ({ blocksOthers, waitMs }) => {
+  ])('a long poll ends after $waitMs ms (other clients wait for the memory that its request holds: $blocksOthers)', async ({
+    blocksOthers,
+    waitMs,
+  }) => {
     await join('a');
     broker.client.blocksOthers = blocksOthers;
     const startedAt = broker.world.nowMs;

@@ -136,7 +136,10 @@ describe('Metadata for a missing topic', () => {
   test.each([
     { name: 'num.partitions', expected: { numPartitions: 2, replicationFactor: -1 } },
     { name: 'default.replication.factor', expected: { numPartitions: -1, replicationFactor: 2 } },
-  ])("an auto-created topic gets the broker's $name, because a separate controller does not know it", async ({ name, expected }) => {
+  ])('the broker sends its own $name when it auto-creates a topic, because a separate controller does not know it', async ({
+    name,
+    expected,
+  }) => {
     const broker = await startWithTopics({ [name]: '2' });
 
     await broker.send(metadata, 9, { topics: [{ name: 'fresh' }] });

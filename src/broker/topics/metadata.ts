@@ -36,7 +36,7 @@ export const handleMetadata = handler(
     if (!requestsAllTopics(request, context))
       await topicCreator.waitUntilUsable(await requestedTopicNames(request, context, dependencies), request.allowAutoTopicCreation, caller);
     const topics = await findTopics(request, context, dependencies);
-    // librdkafka asks the broker that it has used last, so it would ask this one until the network heals.
+    // Close the connection, because librdkafka asks the broker that it used last. It would keep asking this broker until the network heals.
     if (mustAskAnotherBroker(topics, dependencies)) caller.connection?.closeAfterResponses();
     return {
       throttleTimeMs: 0,
@@ -62,8 +62,9 @@ export const handleMetadata = handler(
 );
 
 /**
- * Returns the unfenced brokers. If there is none, as after a power cut, a response with topics lists this broker. Otherwise, librdkafka
- * would drop all its brokers and bootstrap servers, and never connect again. It retries only a response that has no topics either.
+ * Returns the unfenced brokers. If there are none, as after a power failure, a response with topics lists this broker. Otherwise,
+ * librdkafka would drop all its brokers and bootstrap servers, and never connect again. It retries only if the response has neither brokers
+ * nor topics.
  */
 function listedBrokers(topics: readonly TopicResponse[], { image, nodeId }: TopicDependencies) {
   const all = image().brokers.all();
@@ -101,7 +102,7 @@ async function findTopics(request: MetadataRequest, context: Context, dependenci
     const visible = topics.all().filter(({ name }) => caller.mayAsFilter('describe', { topic: name }));
     return clock.scheduler.map(visible, (topic) => describeTopic(topic, dependencies));
   }
-  // The decoder keeps an id that is repeated with different names.
+  // Deduplicate by id, because the decoder keeps an id that is repeated with different names.
   const seenIds = new Set<string>();
   const distinct = request.topics!.filter(({ topicId }) => topicId === zeroUuid || (!seenIds.has(topicId) && seenIds.add(topicId)));
   return clock.scheduler.map(distinct, (requested) => {

@@ -109,7 +109,7 @@ export class TopicCreator {
     const internal = allowed.flatMap((name) => coordinators.internalTopic(name) ?? []);
     const quota = quotas.mutations(true, caller);
     const partitions = configs.broker(image(), 'num.partitions');
-    // As in Kafka, the controller's value applies only if this broker has none of its own.
+    // As in Kafka, the controller's value applies only if this broker has no value of its own.
     const ownValue = (name: 'num.partitions' | 'default.replication.factor') =>
       configs.brokerConfigFallbacks(image(), name)[0]?.source === 'default' ? -1 : configs.broker(image(), name);
     const size = { numPartitions: ownValue('num.partitions'), replicationFactor: ownValue('default.replication.factor') };

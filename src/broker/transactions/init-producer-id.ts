@@ -46,7 +46,7 @@ async function initTransactionalProducer(
     context,
     transactions.initProducerId({ transactionalId, timeoutMs, currentProducer: known }),
   );
-  // The coordinator returns this code only if it has aborted a transaction. If it is merely busy, it throws.
+  // The coordinator returns this error code only if it has aborted a transaction. If it is merely busy, it throws instead.
   if (errorCode === 'CONCURRENT_TRANSACTIONS' && known === undefined)
     await clock.scheduler.run(auditChanges(initProducerId, abortByFencing(transactionalId), context.caller, audit));
   return { throttleTimeMs: 0, errorCode, ...producer };

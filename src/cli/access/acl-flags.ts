@@ -68,7 +68,7 @@ export function parseNewAcls(flags: AclFlags): Acl[] {
     allowed.push(...rulesOfRole(role, resources));
   }
   for (const resource of resources) for (const rule of rules) allowed.push({ ...resource, ...checkRule(resource.resourceType, rule) });
-  // A producer and a consumer both need DESCRIBE.
+  // Remove duplicates, because a producer and a consumer both need DESCRIBE.
   const distinct = [...new Map(allowed.map((rule) => [JSON.stringify(Object.values(rule)), rule])).values()];
   return users.flatMap((user) => hosts.flatMap((host) => distinct.map((rule) => ({ ...rule, principal: toUserPrincipal(user), host }))));
 }

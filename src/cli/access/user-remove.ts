@@ -79,7 +79,7 @@ async function findAccess(
   settings: AuthorizerSettings | undefined,
   { withAccess }: UserRemoveFlags,
 ): Promise<Access> {
-  // The ACLs of * apply to everyone.
+  // Skip *, because its ACLs apply to everyone.
   const user = [...new Set(names)].filter((name) => name !== '*');
   if (user.length === 0) return { acls: [], quotas: [] };
   const acls = settings?.isEnabled === false ? [] : await findAcls(cluster, toAclFilters({ users: user }, { withPatterns: false }));
@@ -89,7 +89,10 @@ async function findAccess(
   return { acls, quotas };
 }
 
-/** @param access the ACLs and quotas to remove. A user who has only these exists, too, because the first attempt may have failed halfway. */
+/**
+ * @param access the ACLs and quotas to remove. A user who has only ACLs or quotas counts as existing, because an earlier attempt may have
+ * failed halfway.
+ */
 async function checkNames(cluster: Cluster, names: readonly string[], users: readonly User[], access: Access | undefined): Promise<void> {
   const found = new Set([
     ...users.map(({ name }) => name),

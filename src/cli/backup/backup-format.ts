@@ -6,7 +6,7 @@ const maxListed = 20;
 /** The last millisecond of the year 9999. A long retention can end after the range of a Date. */
 const maxTimeMs = 253_402_300_799_999;
 
-/** Formats a time as `restore --at` takes it. It rounds up, so that the time selects the point that it describes. */
+/** Formats a time in the format of `restore --at`. Rounds up, so that passing the result to `--at` selects this restore point. */
 export function formatPointTime(timeMs: number): string {
   return new Date(Math.min(Math.ceil(timeMs), maxTimeMs)).toISOString();
 }

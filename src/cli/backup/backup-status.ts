@@ -29,7 +29,7 @@ export interface BackupStatusFlags extends AdminFlags, BucketFlags {
   maxAge?: string;
 }
 
-/** `backup status`: asks a cluster, or reads a bucket. Fails after the output unless the backup is current. */
+/** `backup status`: asks a cluster, or reads a bucket. Prints the status, and then fails unless the backup is current. */
 export async function backupStatus(flags: BackupStatusFlags): Promise<ExitCode> {
   const maxAgeMs = flags.maxAge === undefined ? undefined : parseMaxAge(flags.maxAge);
   const namesCluster = flags.meta !== undefined || flags.bootstrapServer !== undefined || flags.commandConfig !== undefined;

@@ -18,7 +18,7 @@ export interface BackupVerifyFlags extends BucketFlags {
   json?: boolean;
 }
 
-/** `backup verify`: reads the whole backup. Fails after the output if it is damaged. */
+/** `backup verify`: reads the whole backup. Prints the report, and then fails if the backup is damaged. */
 export async function backupVerify(flags: BackupVerifyFlags): Promise<ExitCode> {
   const from = flags.resume === undefined ? undefined : parsePosition(flags.resume);
   const access = await openBucket(flags);

@@ -167,29 +167,32 @@ test('startCluster starts from a backup at a time, and writes nothing to the buc
   await expect(startCluster({ restore: bucket })).rejects.toMatchObject({ name: 'OptionError', message: expect.stringContaining('key') });
 });
 
-test.runIf(hasOwnNetwork)('startCluster keeps the backup of a secure cluster from other machines, and warns on this one', async () => {
-  const old = new TestCluster(1, new SimulatedWorld({ seed: 1, wallStartMs: Date.now() - 60_000 }));
-  await old.run(async () => {
-    const authorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
-    await old.start({ configs: { 'authorizer.class.name': authorizer, 'allow.everyone.if.no.acl.found': 'true' } });
-    await createTopic(old.client, { name: 'orders' });
-    await old.produce('orders', ['secret']);
-    await old.lose();
-  });
-  saveBucket(old, join(root, 'secure'));
-  const restore = pathToFileURL(join(root, 'secure')).href;
-  const warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warning.mockRestore());
-  const [host, users] = ['0.0.0.0', { alice: 'secret' }];
+test.runIf(hasOwnNetwork)(
+  'startCluster does not expose the backup of a secure cluster to other machines, and warns about local access',
+  async () => {
+    const old = new TestCluster(1, new SimulatedWorld({ seed: 1, wallStartMs: Date.now() - 60_000 }));
+    await old.run(async () => {
+      const authorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
+      await old.start({ configs: { 'authorizer.class.name': authorizer, 'allow.everyone.if.no.acl.found': 'true' } });
+      await createTopic(old.client, { name: 'orders' });
+      await old.produce('orders', ['secret']);
+      await old.lose();
+    });
+    saveBucket(old, join(root, 'secure'));
+    const restore = pathToFileURL(join(root, 'secure')).href;
+    const warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+    onTestFinished(() => warning.mockRestore());
+    const [host, users] = ['0.0.0.0', { alice: 'secret' }];
 
-  await expect(readOrders({ restore, host })).rejects.toThrow('is from a secure cluster');
-  await expect(readOrders({ restore, host, security: { users } })).rejects.toThrow('is from a secure cluster');
-  expect(await readOrders({ restore, host, security: { users, login: 'certificate' } })).toEqual(['secret']);
-  expect(warning).not.toHaveBeenCalled();
-  expect(await readOrders({ restore })).toEqual(['secret']);
-  expect(warning).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('is from a secure cluster'), 'KafkaLiteWarning');
+    await expect(readOrders({ restore, host })).rejects.toThrow('is from a secure cluster');
+    await expect(readOrders({ restore, host, security: { users } })).rejects.toThrow('is from a secure cluster');
+    expect(await readOrders({ restore, host, security: { users, login: 'certificate' } })).toEqual(['secret']);
+    expect(warning).not.toHaveBeenCalled();
+    expect(await readOrders({ restore })).toEqual(['secret']);
+    expect(warning).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('is from a secure cluster'), 'KafkaLiteWarning');
 
-  const directory = join(root, 'restored-secure');
-  await readOrders({ restore, directory });
-  await expect(readOrders({ directory, host })).rejects.toThrow('is from a secure cluster');
-});
+    const directory = join(root, 'restored-secure');
+    await readOrders({ restore, directory });
+    await expect(readOrders({ directory, host })).rejects.toThrow('is from a secure cluster');
+  },
+);

@@ -113,7 +113,7 @@ function idsUpTo(count: number): number[] {
   return Array.from({ length: count }, (_, index) => index + 1);
 }
 
-/** The URL is safe to print, because a store does not open with a secret in it. */
+/** The URL is safe to print, because a URL that contains a secret is rejected when the store is opened. */
 function repeatBucketFlags({ bucket, bucketKeyFile }: BucketFlags): string[] {
   return [
     ...(bucket === undefined ? [] : [`--bucket=${quoteForShell(bucket)}`]),

@@ -46,7 +46,7 @@ export async function restoreOneTopic(flags: RestoreTopicFlags): Promise<ExitCod
   return exitCodes.ok;
 }
 
-/** Without --at, continues an unfinished restore, or takes the latest point of the topic that the user must mean. */
+/** Chooses the restore point. Without --at, continues an unfinished restore, or takes the latest point of the intended topic. */
 async function choosePoint(cluster: Cluster, source: RestoreSource, flags: RestoreTopicFlags, choice: PointChoice): Promise<RestorePoint> {
   const { topic, as: name = topic } = flags;
   const isChosen = choice.atMs !== undefined || choice.sequence !== undefined;
@@ -75,8 +75,8 @@ async function choosePoint(cluster: Cluster, source: RestoreSource, flags: Resto
 }
 
 /**
- * Clients often create a deleted topic again. The user then wants the deleted one, because the cluster has the other. If that leaves
- * several, a guess could give consumers the wrong records.
+ * Chooses among topics that had the same name. Prefers the deleted topic, because clients often recreate it and the cluster already has the
+ * new topic. Fails if several were deleted, because a guess could give consumers the wrong records.
  */
 async function chooseIncarnation(cluster: Cluster, name: string, all: readonly TopicIncarnation[]): Promise<TopicIncarnation | undefined> {
   const liveId = (await lookUpTopic(cluster, name))?.id;
@@ -107,7 +107,7 @@ async function restoreWithProgress(
   }
 }
 
-/** Adds the next step to an error. */
+/** Adds advice on what to do next to an error. */
 async function explainFailure(cluster: Cluster, source: RestoreSource, flags: RestoreTopicFlags, error: unknown): Promise<unknown> {
   const { topic, as: name = topic } = flags;
   const failure = asCliError(explainBucketError(error));

@@ -67,7 +67,7 @@ export async function restoreWithProgress(options: RestoreOptions): Promise<Rest
       },
       onProgress: (bytes) => progress?.at(Math.min(bytes, totalBytes)),
     });
-    // A broker must not start after the user has asked it to stop.
+    // Fail although the restore is complete, because a broker must not start after the user has asked it to stop.
     if (signal?.reason instanceof CliError)
       throw new CliError('The command was interrupted, but the restore is complete.', signal.reason.exitCode);
     return plan;

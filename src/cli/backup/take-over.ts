@@ -24,7 +24,7 @@ export interface NewBrokers extends WaitingListeners {
 export async function takeOverBucket(flags: BucketFlags, newBrokers: NewBrokers, platform: Platform): Promise<void> {
   const { brokers, properties, security } = newBrokers;
   const targets = brokers.map(({ id, directory }) => ({ id, disk: platform.disk, path: directory! }));
-  // The directory of a `file:` URL must exist, because its disk may not be mounted yet.
+  // Require that the directory of a `file:` URL exists. If it is missing, its disk may not be mounted yet.
   const bucket = new Bucket(await openBucket(flags), platform);
   const { location } = bucket.store;
   const releaseProcess = keepProcessAlive();

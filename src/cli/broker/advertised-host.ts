@@ -28,7 +28,7 @@ export function connectOnLoopback(network: Network, advertisedHost: string): Net
 
 /**
  * Returns a network in which a broker connects to itself directly. Its advertised address may work only for clients, like a published port
- * of a container. And the controller's own heartbeats must not wait for DNS.
+ * of a container. Also, the controller's heartbeats to itself must not wait for DNS.
  */
 export function connectToSelfDirectly(network: Network, advertised: Address, listener: Address): Network {
   return redirect(network, (address) => (isSameAddress(address, advertised) ? listener : address));

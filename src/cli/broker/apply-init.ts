@@ -11,12 +11,13 @@ import { hasSecureListener } from './security-choice.ts';
 export interface InitRun {
   readonly description: Description;
   readonly settings: BrokerSettings;
-  /** Resolves when this broker has done its part to create the admin of a secure cluster. Undefined for other clusters. */
+  /** Resolves when this broker has done its part in creating the admin of a secure cluster. Undefined if the cluster is not secure. */
   readonly securing: Promise<void> | undefined;
 }
 
 /**
- * Applies a description from inside a broker that holds back its clients, and then admits them. Retries while the cluster is unavailable.
+ * Applies the init description inside a broker that holds back its clients, and then admits the clients. Retries while the cluster is
+ * unavailable.
  * @returns false if the broker was stopped in the meantime
  * @throws CliError if the cluster rejects a part of the description
  */
@@ -25,7 +26,7 @@ export async function applyInit(broker: Broker, { clock, random }: Platform, run
   const { cluster, status } = broker;
   const isStopping = () => status.state === 'stopping';
   const warn = (message: string) => {
-    // All brokers of `up` would print the same warnings.
+    // With `up`, only broker 1 prints the warnings, because all brokers would print the same ones.
     if (!isStopping() && (!settings.isSupervised || settings.id === 1)) printNotice(`warning: ${message}`);
   };
   const checksAcls = hasAuthorizer(settings.properties);
@@ -33,7 +34,7 @@ export async function applyInit(broker: Broker, { clock, random }: Platform, run
   for (const message of [...description.notes, ...unused]) warn(message);
   const image = () => cluster.metadata;
   const registry = () => broker.schemas.registryOfRecords();
-  // A node that is only a broker does not know how many others will come.
+  // A broker-only node does not know how many other brokers will join.
   const maxBrokers = rolesOf(settings.properties).isController ? settings.peers.length + 1 : Number.POSITIVE_INFINITY;
   const findObstacle = (): string | undefined => {
     const { topics, brokers } = cluster.metadata;
@@ -42,7 +43,8 @@ export async function applyInit(broker: Broker, { clock, random }: Platform, run
         topics.byName(name) === undefined && brokers.all().length < replicas && replicas <= maxBrokers,
     );
     if (waiting !== undefined) return `topic ${waiting.name} needs ${waiting.replicationFactor} brokers`;
-    // A new cluster gets no admin if another user exists first. This broker's data does not show that it is new: it may have restarted.
+    // Wait for the admin, because a new cluster gets none if another user exists first. Use the metadata to tell whether the cluster is
+    // new, because this broker may have restarted.
     const isNew = topics.size === 0 && !hasHadUsers(image());
     return securing !== undefined && isNew && description.users.length > 0 ? 'the admin does not exist yet' : undefined;
   };

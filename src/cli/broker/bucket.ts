@@ -8,7 +8,7 @@ import { CliError, UsageError } from '../cli-error.ts';
 import { type BucketFlags, explainBucketError, findBucketUrl, openBucket } from '../common/bucket-flags.ts';
 import { printNotice } from '../print.ts';
 
-/** A bucket that does not respond delays the start by this time. */
+/** Timeout of the bucket check. A bucket that does not respond delays the start by this time. */
 const checkTimeoutMs = 4000;
 
 export interface BrokerBucket {
@@ -20,7 +20,10 @@ export interface BrokerBucket {
   readonly notes: readonly string[];
 }
 
-/** Call it before other checks, whose errors may repeat the command line with a secret in the URL. @throws CliError */
+/**
+ * Checks the bucket flags. Call it before other checks, because their errors may repeat the command line, with a secret in the URL. @throws
+ * CliError
+ */
 export async function checkBucketFlags(flags: BucketFlags): Promise<void> {
   if (findBucketUrl(flags) !== undefined) (await openBucket(flags, { retries: false })).store.close();
   else if (flags.bucketKeyFile !== undefined)
@@ -28,8 +31,8 @@ export async function checkBucketFlags(flags: BucketFlags): Promise<void> {
 }
 
 /**
- * Opens the bucket of one or several brokers. It creates the directory of a `file:` URL only if none of them has used it before. Otherwise
- * a broker that starts before its NAS is mounted would begin a new backup on the local disk.
+ * Opens the bucket of one or several brokers. Creates the directory of a `file:` URL only if none of these brokers has used the bucket
+ * before. Otherwise a broker that starts before its NAS is mounted would begin a new backup on the local disk.
  * @param directories the data directories of the brokers
  */
 export async function openBrokerBucket(flags: BucketFlags, directories: readonly string[], disk: Disk): Promise<BrokerBucket> {
@@ -54,8 +57,8 @@ function isInside(path: string, directory: string): boolean {
 }
 
 /**
- * Checks the key, the rights and conditional writes. A bucket that is unreachable or full causes only a warning, because producers must not
- * depend on it. So does one that refuses a broker which has used it before.
+ * Checks the key, the permissions and conditional writes. An unreachable or full bucket causes only a warning, because producers must not
+ * depend on it. A refusal is also only a warning if the broker has used the bucket before.
  * @param options.isSupervised `up` has checked the bucket for all of its brokers, and has printed the warnings
  * @returns the bucket with its newest entry
  * @throws CliError if an operator must act
@@ -73,7 +76,7 @@ export async function checkBucket(
   let head: BucketOptions['head'];
   let announcement: string | undefined;
   const check = async () => {
-    // The uploader reports a damaged entry.
+    // Ignore a damaged entry here, because the uploader reports it.
     const found = await bucket.readHead().catch(returnDamage);
     if (!isError(found)) head = found ?? null;
     if (head) announcement = await readAnnouncement(bucket, head.prefixId);

@@ -13,12 +13,12 @@ const sasl = { KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9092,OTHER://:9094', KAFKA_LI
 const jaas = { KAFKA_OPTS: '-Djava.security.auth.login.config=/jaas.conf' };
 const plain = 'org.apache.kafka.common.security.plain.PlainLoginModule required';
 
-test('the default listener of the image is not a choice of an open broker', async () => {
+test("with only the image's default listener, the broker still requires --secure or --insecure", async () => {
   await expect(read({ KAFKA_NUM_PARTITIONS: '3' })).rejects.toThrow('Choose --secure or --insecure');
   expect(await read({ KAFKA_LITE_INSECURE: 'true' })).toMatchObject({ id: 1, port: 9092, directory: '/data', notes: [] });
 });
 
-test('a PLAINTEXT listener of the user opens the broker with a warning, but only in the image', async () => {
+test("a user's PLAINTEXT listener starts the broker without logins and with a warning, but only in the image", async () => {
   expect((await read(open)).notes).toEqual([expect.stringMatching(/^no login is needed on PLAINTEXT\. Everyone/)]);
   await expect(readContainer({ ...open, KAFKA_NODE_ID: '1' })).rejects.toThrow('Choose --secure or --insecure');
 });
@@ -50,7 +50,7 @@ test('data in /data stays in use when another volume is added', async () => {
 test.each([
   { kind: 'ZooKeeper', text: 'broker.id=1\nversion=0\n', fix: '`topic copy`' },
   { kind: 'KRaft', text: '#\n#Mon Mar 02 10:15:00 UTC 2026\nnode.id=1\nversion=1\n', fix: '`adopt`' },
-])('a volume with the data of Apache Kafka with $kind is refused', async ({ text, fix }) => {
+])('a volume that holds Apache Kafka data with $kind is refused', async ({ text, fix }) => {
   const container = { files: { '/bitnami/kafka/data/meta.properties': text }, volumes: ['/bitnami/kafka'] };
 
   await expect(read(open, container)).rejects.toThrow(new RegExp(`/bitnami/kafka/data contains the data of Apache Kafka.*${fix}`));
@@ -72,13 +72,13 @@ test.each([
   ['a folded line', `${plain} \\ user_a="x" \\ user_b="y";`],
   ['continued lines', `${plain} \\\n  user_a="x" \\\n  user_b="y";\n`],
   ['escaped quotes', `${plain} user_a=\\"x\\" user_b=\\"y\\";`],
-])('a variable with %s has the value that it has in a properties file', async (_, value) => {
+])('an environment variable with %s is parsed as in a properties file', async (_, value) => {
   const { properties } = await read({ ...sasl, KAFKA_SASL_JAAS_CONFIG: value });
 
   expect(Object.fromEntries(parseJaasConfig(properties.get('sasl.jaas.config')!).options)).toEqual({ user_a: 'x', user_b: 'y' });
 });
 
-test('outside the image, a backslash in a variable stays', async () => {
+test('outside the image, a backslash in an environment variable is kept', async () => {
   const environment = { KAFKA_NODE_ID: '1', KAFKA_LISTENERS: 'PLAINTEXT://localhost:9092', KAFKA_LOG_DIRS: 'C:\\temp' };
 
   expect((await readContainer(environment)).directory).toBe('C:\\temp');
@@ -157,7 +157,7 @@ test.each<[string, Record<string, string>, string, TestContainer?]>([
   await expect(read(environment, container)).rejects.toThrow(message);
 });
 
-test('one of several voters that advertises only localhost says which lines to change', async () => {
+test('a voter that advertises only localhost in a multi-voter cluster reports which lines to change', async () => {
   const environment = { ...open, KAFKA_NODE_ID: '1', KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://localhost:19092' };
   const notesWith = async (voters: string) => (await read({ ...environment, KAFKA_CONTROLLER_QUORUM_VOTERS: voters })).notes.join();
 
@@ -182,7 +182,7 @@ test('a broker with ZooKeeper that needs replicas is refused with lines to paste
   expect((await read({ ...environment, KAFKA_CONTROLLER_QUORUM_VOTERS: '1@box:9092' })).peers).toEqual([]);
 });
 
-test('removing ZooKeeper from one of several brokers does not make it a cluster of its own', async () => {
+test('removing ZooKeeper from one of several brokers does not turn that broker into a separate cluster', async () => {
   await expect(read({ ...open, KAFKA_BROKER_ID: '3', KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '3' })).rejects.toThrow('one of several');
 });
 
@@ -197,7 +197,7 @@ test.each<[string, Record<string, string>]>([
   expect(notes).toContainEqual(expect.stringContaining(`forms a cluster of its own, although ${hint}.`));
 });
 
-test('system properties and login modules beside the users of a JAAS file are named in warnings', async () => {
+test('system properties, and login modules next to the users in a JAAS file, cause warnings that name them', async () => {
   const environment = { ...sasl, KAFKA_OPTS: `${jaas.KAFKA_OPTS} -Djdk.tls.server.protocols=TLSv1.3` };
   const files = { '/jaas.conf': `KafkaServer { ${plain} user_a="b"; org.example.Ldap required; };` };
 

@@ -6,7 +6,7 @@ import { type BrokerFlags, replaceOldAuthorizer } from './options.ts';
 import { readSecurityFlags } from './security-choice.ts';
 import { readSettings } from './settings.ts';
 
-/** Tells container/ which flags `broker` has. The conventions of other images only fill in what the flags leave open. */
+/** Passes the flags of `broker` to the code in container/. The conventions of other images only fill in what the flags leave unset. */
 export function brokerStartOf(flags: BrokerFlags, { environment, hostName }: HostEnvironment, disk: Disk): BrokerStart {
   return {
     environment,

@@ -11,7 +11,10 @@ export function announceAdmin(admin: FirstAdmin, log: Logger): void {
   else log.info({}, `the cluster is secure; the settings and the password of its admin are in ${admin.settingsPath}`);
 }
 
-/** Only the first start of a cluster creates the user in `KAFKA_LITE_ADMIN`. @throws UserError if the variable is not valid */
+/**
+ * Warns if the user in `KAFKA_LITE_ADMIN` cannot log in, because only the first start of a cluster creates that user. @throws UserError if
+ * the variable is not valid
+ */
 export async function warnIfAdminIsUnused(broker: Broker, environment: Environment, disk: Disk): Promise<void> {
   const admin = readAdmin(environment, disk);
   if (admin === undefined) return;

@@ -17,8 +17,10 @@ export interface TypedInvitation extends Invitation {
 }
 
 /**
- * Reads `HOST:PORT#TOKEN` from `--join`, from `KAFKA_LITE_JOIN`, or from the file that one of them names. With `--join` alone, asks for it.
- * @param options.hasJoined whether the broker has its certificate. It then needs no token, so it neither asks nor misses a deleted file
+ * Reads `HOST:PORT#TOKEN` from `--join`, from `KAFKA_LITE_JOIN`, or from the file that one of them names. Prompts for it if `--join` has no
+ * value.
+ * @param options.hasJoined whether the broker has its certificate. It then needs no token, so there is no prompt, and a deleted file is not
+ * an error
  * @throws UsageError, CliError
  */
 export async function readInvitation(
@@ -31,15 +33,15 @@ export async function readInvitation(
   if (value === undefined) return flag === true && !hasJoined ? parseInvitation(await promptForToken(), '--join', false) : undefined;
   if (value.includes('#') && disk.stat(value) === undefined) return parseInvitation(value, source, isFlag);
   if (hasJoined && disk.stat(value) === undefined) return undefined;
-  // For example, because `join-token` failed in $(...). Without this check, the broker would start a new cluster.
+  // Reject an empty value, or the broker would start a new cluster. The value is empty if, for example, `join-token` failed in $(...).
   if (value === '') throw new UsageError(source, value, 'the value is empty', copyAdvice);
   if (isAddress(value) && disk.stat(value) === undefined)
     throw new UsageError(source, value, 'the token is missing', 'Use --join without a value, and paste the output of `join-token`');
-  // Do not print the token as the name of a file.
+  // Detect a token without an address, so that an error does not print the token as a file name.
   if (disk.stat(value) === undefined && value.split(/[^\w-]+/).some((word) => parseJoinToken(word) !== undefined))
     throw new UsageError(source, '...', 'the address before the token is missing', copyAdvice);
   const text = readFile(disk, value, source);
-  // A pipe is empty when the process restarts itself with a heap limit.
+  // Accept empty input after a join, because a pipe is empty when the process restarts itself with a heap limit.
   return hasJoined && text.trim() === '' ? undefined : parseInvitation(text, source, false);
 }
 
@@ -73,8 +75,8 @@ export function acceptInvitation(
 }
 
 /**
- * The default listeners of a new broker. On another machine, it uses the same port as the first broker, and accepts connections from the
- * other brokers. On the same machine, it chooses a free port, and keeps it when it restarts.
+ * The default listeners of a new broker. On another machine, the broker uses the same port as the first broker, and accepts connections
+ * from the other brokers. On the same machine, it chooses a free port, and keeps that port across restarts.
  */
 export async function chooseListeners({ broker }: Invitation, { network }: Platform): Promise<string> {
   if (!isLoopback(broker.host)) return `SASL_SSL://:${broker.port}`;

@@ -9,13 +9,14 @@ import type { HostEnvironment } from '../host-environment.ts';
 export interface ClusterSize {
   /** This broker and its peers. */
   readonly expected: number;
-  /** False if the cluster may have more brokers than this one knows. */
+  /** False if the cluster may have more brokers than this broker knows. */
   readonly isCertain: boolean;
 }
 
 /**
- * Reads the description in --init, KAFKA_LITE_INIT, KAFKA_CREATE_TOPICS and the variables for users. Without them, it loads no code.
- * @returns the description, and the environment's settings with those of its `config`
+ * Reads the description in --init, KAFKA_LITE_INIT, KAFKA_CREATE_TOPICS and the variables for users. If none is set, no further code is
+ * loaded.
+ * @returns the description, and the environment's settings merged with the description's `config`
  * @throws CliError with all mistakes
  */
 export async function loadInit(

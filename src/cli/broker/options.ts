@@ -81,7 +81,7 @@ export function readBrokerFlags(
   const listeners = readListeners(flags, properties, machine.hostName);
   const { name: listenerName, port, hosts } = listeners;
   const { isBroker, isController } = rolesOf(properties);
-  // Brokers know a node that is only a controller by its address in the quorum settings.
+  // A controller-only node advertises its address from the quorum settings, because brokers know it by that address.
   const advertised = listeners.advertised ?? (isBroker ? undefined : ownVoterAddress(properties, id));
   const { peers, notes } = readPeers(flags, properties, id, listeners, machine);
   if (!isController && peers.length === 0 && flags.join === undefined)
@@ -133,7 +133,8 @@ export function estimateClusterSize(flags: BrokerFlags, disk: Disk, environment:
       flags.join === undefined && !host.environment['KAFKA_LITE_JOIN'] && (directory === undefined || !hasBrokerData(disk, directory));
     return { expected: peers.length + 1, isCertain: isNew && peers.length === 0 };
   } catch (error) {
-    // The init file or a join token may provide the missing settings. Otherwise, the next reading reports the error.
+    // Ignore the error, because the init file or a join token may provide the missing settings. If not, the error is reported when the
+    // flags are read again.
     if (error instanceof CliError) return { expected: 1, isCertain: false };
     throw error;
   }

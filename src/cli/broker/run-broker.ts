@@ -63,7 +63,7 @@ export interface RunOptions {
   /** Applied before the broker is ready. */
   readonly init?: Description | undefined;
   readonly bucket?: BucketOptions | undefined;
-  /** Stops the broker with an error, if it resolves. */
+  /** If this promise resolves, the broker stops with that error. */
   readonly lateRefusal?: Promise<UserError> | undefined;
 }
 
@@ -72,7 +72,7 @@ export async function runBroker(
   settings: BrokerSettings,
   { asJson = false, certificates, init, lateRefusal, bucket }: RunOptions = {},
 ): Promise<ExitCode> {
-  // A node that is only a controller serves no clients, and must not wait for the brokers that wait for it.
+  // A controller-only node skips the init file. It serves no clients, and must not wait for brokers that are waiting for it.
   if (!rolesOf(settings.properties).isBroker) init = undefined;
   for (const note of settings.notes) printNotice(`note: ${note}`);
   const logger = createLeveledLogger(pinoLogger({ level: 'debug' }), settings.logLevel);
@@ -139,7 +139,7 @@ export async function runBroker(
           const securing = certificates?.handleStart(broker, platform).then((admin) => {
             broker.status.awaitsAdmin = false;
             if (admin !== undefined && supervisor === undefined) announceAdmin(admin, platform.log);
-            // All brokers of `up` would print the same warning.
+            // With `up`, only one broker prints this warning, because all would print the same one.
             if (admin === undefined && (supervisor === undefined || settings.id === 1))
               background(warnIfAdminIsUnused(broker, process.env, platform.disk), logger, 'check KAFKA_LITE_ADMIN', 'warn');
           });
@@ -172,7 +172,7 @@ export async function runBroker(
   });
 }
 
-/** @throws CliError if the bucket lacks records. Whoever deletes this disk next must know that */
+/** @throws CliError if the bucket lacks records, because the operator must know that before deleting this disk */
 async function stopBroker(broker: Broker, { id, directory }: BrokerSettings, supervisor: SupervisorConnection | undefined): Promise<void> {
   const { backup } = broker;
   supervisor?.extendStop(backup.shutdownTimeoutMs);
@@ -191,7 +191,7 @@ function createPlatform(
   const platform = nodePlatform({ log });
   const network = supervisor?.network;
   const memoryBytes = supervisor && containerMemoryPerBroker(peers.length + 1);
-  // Omit nothing if there is a file, because the output then gets only the lines that the file lacks.
+  // Omit no lines if there is an audit log file, because the output then gets only the lines that are not in the file.
   const isQuiet = supervisor !== undefined && !properties.get('audit.log.file');
   return {
     ...platform,
@@ -296,7 +296,7 @@ async function reportToContainer(settings: BrokerSettings, current: () => Promis
   if (!isSupervised) await saveBrokerAddress(platform, formatAddress(route.listener), route);
   const findFailure = async () => {
     const { status } = await current();
-    // The cluster of `up` is complete without its retired brokers.
+    // With `up`, a retired broker passes the probe, because the cluster is complete without it.
     return isSupervised && status.isRetired ? undefined : status.findProbeFailure();
   };
   const announce = asJson ? printNotice : (line: string) => print(`${line}\n`);

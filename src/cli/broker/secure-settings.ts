@@ -96,7 +96,9 @@ function storedId(directory: string | undefined, disk: Disk): number | undefined
   return directory === undefined ? undefined : readMetaProperties(disk, directory)?.nodeId;
 }
 
-/** Merges the generated settings with those of the user. The user's settings override them, for example to use own certificates. */
+/**
+ * Merges the generated settings with the user's settings. The user's settings take precedence, for example to use their own certificates.
+ */
 function readSecureFlags(
   flags: BrokerFlags,
   generated: Map<string, string>,
@@ -111,7 +113,7 @@ function readSecureFlags(
   const merged = { ...environment, settings: new Map([...generated, ...environment.settings]) };
   const settings = readBrokerFlags(flags, disk, merged, host);
   if (hasSecureListener(settings)) return settings;
-  // The user's listeners are all open, as in the settings of a container image. Use TLS and logins for all of them.
+  // All of the user's listeners are unsecured, as in the settings of a container image. Use TLS and logins for all of them.
   const map = [settings.listenerName, ...settings.moreListeners.map(({ name }) => name)].map((name) => `${name}:SASL_SSL`).join(',');
   return readBrokerFlags({ ...flags, config: [...(flags.config ?? []), `listener.security.protocol.map=${map}`] }, disk, merged, host);
 }
@@ -145,7 +147,7 @@ function isLocked(directory: string, disk: Disk): boolean {
     checkFormatAndLock(disk, directory).release();
     return false;
   } catch (error) {
-    // Otherwise the broker would join again with a new directory.
+    // Rethrow this error. Otherwise the broker would join again with a new directory.
     if (error instanceof UnknownFormatError) throw error;
     return true;
   }

@@ -5,7 +5,7 @@ const loopback = { hosts: ['127.0.0.1', '::1'], listenerName: 'PLAINTEXT', moreL
 const open = { ...loopback, hosts: ['0.0.0.0'] };
 const outside = { name: 'OUTSIDE', port: 9093, hosts: ['10.0.0.7'], advertised: undefined };
 
-test('a broker that listens beyond loopback needs a choice, and the error contains both command lines', () => {
+test('a broker that listens beyond loopback needs --secure or --insecure, and the error shows both command lines', () => {
   const start = () => requireSecurityChoice(open, {}, ['broker', '--id=1', '--listen=0.0.0.0', '--data=my data']);
 
   expect(start).toThrow(
@@ -32,7 +32,7 @@ test.each([
   expect(() => requireSecurityChoice(settings, flags, [])).not.toThrow();
 });
 
-test('an additional listener beyond loopback needs a choice too', () => {
+test('an additional listener beyond loopback also needs --secure or --insecure', () => {
   expect(() => requireSecurityChoice({ ...loopback, moreListeners: [outside] }, {}, [])).toThrow('Listening on 10.0.0.7 allows');
 });
 

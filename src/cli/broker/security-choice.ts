@@ -9,8 +9,8 @@ import { requireSameSecurity, type StartSecurity, securityVariables as variables
 import type { BrokerSettings } from './options.ts';
 
 /**
- * The security flags of `broker` and `up`. With both, a broker uses TLS, and also accepts connections without TLS and without a login. A
- * running cluster changes to TLS that way.
+ * The security flags of `broker` and `up`. With both flags, a broker uses TLS, but also accepts connections without TLS and without a
+ * login. This is how a running cluster migrates to TLS.
  */
 export interface SecurityFlags {
   readonly secure?: boolean;
@@ -35,8 +35,8 @@ function readBoolean(variable: string, environment: HostEnvironment['environment
 type ListenerSettings = Pick<BrokerSettings, 'hosts'> & Partial<Pick<BrokerSettings, 'listenerName' | 'moreListeners' | 'properties'>>;
 
 /**
- * Rejects listeners that are open to other machines, unless the user has chosen so with `--insecure`. A listener with TLS or SASL is a
- * choice too: then the user has configured security, and may want an open listener for a trusted network.
+ * Rejects unsecured listeners that other machines can reach, unless the user passes `--insecure`. They are also allowed if another listener
+ * has TLS or SASL: the user has then configured security, and may want an open listener for a trusted network.
  * @throws CliError that contains the complete command line of both options
  */
 export function requireSecurityChoice(settings: ListenerSettings, { insecure = false }: SecurityFlags, args: readonly string[]): void {
@@ -72,7 +72,7 @@ function explainChoice(command: string): string {
 In a container, set ${variables.secure}=true or ${variables.insecure}=true.`;
 }
 
-/** Warns about the listeners without TLS and logins that the user of the image has configured. */
+/** Warns about listeners without TLS and logins that the user has configured in the container image. */
 export function warnAboutOpenListeners(settings: BrokerSettings): string[] {
   const listeners = [{ name: settings.listenerName, hosts: settings.hosts }, ...settings.moreListeners];
   const open = listeners.filter(({ name, hosts }) => !isSecure(name, settings) && !hosts.every(isLoopback)).map(({ name }) => name);

@@ -13,7 +13,7 @@ export interface CheckShrinkFlags extends AdminFlags {
 
 /**
  * `cluster check-shrink`: the hook of the Helm chart. Fails if a broker with an id of `--to` or more is still a member. An upgrade that
- * removes no pods may be the fix for an outage, so it passes without an answer of the cluster.
+ * removes no pods passes even if the cluster does not respond, because it may be the fix for an outage.
  */
 export async function checkShrink(flags: CheckShrinkFlags): Promise<ExitCode> {
   const [from, to] = [parseNodeId('--from', flags.from), parseNodeId('--to', flags.to)];
@@ -31,7 +31,7 @@ export async function checkShrink(flags: CheckShrinkFlags): Promise<ExitCode> {
 /** Returns the ids to protect. Running brokers always count, because `kubectl scale` may have added pods that `--from` does not include. */
 function readMembers(flags: AdminFlags, removesPods: boolean): Promise<number[]> {
   return withCluster(flags, async (cluster) => {
-    // This request fails without a controller. The list of brokers may then be stale.
+    // This request fails without a controller, which is intended: the list of brokers could then be stale.
     const voters = removesPods ? (await readQuorum(cluster)).currentVoters.map(({ replicaId }) => replicaId) : [];
     const { brokers } = await describeBrokers(cluster);
     return [...voters, ...brokers.filter(({ isFenced }) => removesPods || !isFenced).map(({ brokerId }) => brokerId)];

@@ -97,7 +97,10 @@ ${exitCodesHelp()}`,
     .runs(async () => (await import('./rotate-ca.ts')).rotateCa);
 }
 
-/** Adds the flags of a command that states a goal. @param help.yes undefined if the command never asks; it still accepts --yes */
+/**
+ * Adds the flags of a command that sets a goal. @param help.yes undefined if the command never asks for confirmation; it still accepts
+ * --yes
+ */
 export function addGoalOptions(command: Command, help: { yes?: string } = {}): Command {
   return addClusterOptions(command)
     .option('--dry-run', 'show the plan, and change nothing')

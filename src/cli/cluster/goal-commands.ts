@@ -42,7 +42,7 @@ export function clusterUnregister(idText: string, flags: ClusterUnregisterFlags)
   return withCluster(flags, run, { usesPrivateApis: true });
 }
 
-/** True if the brokers run with --secure, and so have a CA of their own. Also true if the cluster does not say. */
+/** True if the brokers run with --secure, and so have their own CA. Also true if this cannot be read from the cluster. */
 export async function mayHaveCaKey(cluster: Cluster): Promise<boolean> {
   try {
     const [id] = (await readMetadata(cluster, [])).brokers.keys();

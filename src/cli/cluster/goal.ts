@@ -4,12 +4,12 @@ import { sleep } from '#platform';
 import { commandLine } from '#platform/command-line.ts';
 import { requireTopic } from '../common/require-topic.ts';
 
-/** A goal of the cluster, as a command states it and reports on it. */
+/** A goal of the cluster, as a command sets it and reports on it. */
 export interface Goal {
   readonly request: GoalRequest;
-  /** As in "Cancelled the retirement of broker 4". */
+  /** The name in messages, as in "Cancelled the retirement of broker 4". */
   readonly name: string;
-  /** The command that states this goal. */
+  /** The command that sets this goal. */
   readonly command: string;
   /** The message when the goal is reached. */
   reachedMessage(wasAlready: boolean): string;
@@ -17,7 +17,7 @@ export interface Goal {
   pending(progress: GoalProgress): 'all' | 'some' | 'none';
   /** True if --cancel changes something. */
   isCancellable(progress: GoalProgress): boolean;
-  /** Tells a reached goal from a cancelled one. The controller removes both. */
+  /** Distinguishes a reached goal from a cancelled goal, because the controller removes both. */
   isReached(progress: GoalProgress, cluster: Cluster): boolean | Promise<boolean>;
 }
 
@@ -53,11 +53,11 @@ export const balanceGoal: Goal = {
   isReached: ({ wasBalanceCancelled }) => !wasBalanceCancelled,
 };
 
-/** The broker that responds may learn the last moves later than the controller. */
+/** How long to wait for metadata, because the responding broker may learn of the last moves later than the controller. */
 const metadataDelayMs = 3_000;
 const metadataPollMs = 100;
 
-/** @param replicationFactor undefined for any; only for cancelling */
+/** @param replicationFactor undefined matches any factor, and is valid only for cancelling */
 export function replicationGoal(topic: string, replicationFactor: number | undefined): Goal {
   const find = ({ replicationFactors }: GoalProgress) => replicationFactors.find((goal) => goal.topic === topic);
   return {

@@ -124,7 +124,10 @@ async function writeAuthorities({ certificates }: Rotation, path: string): Promi
   }
 }
 
-/** Whether a path is unused, or a file with only certificates. Files such as `client.properties` have the only copy of a secret. */
+/**
+ * Whether a path may be overwritten: it is unused, or a file with only certificates. Files such as `client.properties` have the only copy
+ * of a secret.
+ */
 function mayReplace(path: string, disk: Disk): boolean {
   // A device such as /dev/null looks like an empty file.
   if (path.startsWith('/dev/')) return false;

@@ -36,7 +36,7 @@ const noController = () => fail(new KafkaError('NOT_CONTROLLER'));
 const retiring = (more: object = {}) => ({ retiring: [3], ...more });
 const obstacle = (kind: string, message: string) => retiring({ obstacles: [{ kind, brokerId: 2, message }] });
 
-test('a lasting obstacle is printed once, even if its message changes, and a short one is not printed', async () => {
+test('a persistent obstacle is printed once, even if its message changes, and a brief obstacle is not printed', async () => {
   const { result, notices } = await run(retirementGoal([3]), (seconds) => {
     if (seconds < 2) return obstacle('no-leader', 'short');
     return seconds < 30 ? obstacle('broker-down', `down at ${seconds}`) : { retired: [3] };
@@ -73,7 +73,7 @@ test('progress lines continue after an election, although the new controller cou
   ]);
 });
 
-test('a balance that someone cancels is a failure', async () => {
+test('the command fails if someone cancels the balance', async () => {
   const { result } = await run(balanceGoal, (seconds) => (seconds < 1 ? { balance: true } : { wasBalanceCancelled: true }));
 
   expect(result).toMatchObject({ exitCode: 1, message: expect.stringContaining('Someone has cancelled') });

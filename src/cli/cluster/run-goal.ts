@@ -22,7 +22,7 @@ import { describeFewerReplicas, describeFewVoters, formatPlan } from './format-p
 import type { Goal } from './goal.ts';
 import { watchGoal } from './watch-goal.ts';
 
-/** The flags of all commands that state a goal. */
+/** The flags of all commands that set a goal. */
 export interface GoalFlags extends AdminFlags {
   dryRun?: boolean;
   yes?: boolean;
@@ -75,7 +75,7 @@ async function pursueGoal(cluster: Cluster, goal: Goal, flags: GoalFlags, progre
     if (warning !== undefined) printNotice(`note: ${warning}`);
   if (flags.dryRun) return report('planned', 'Dry run, nothing changed. Remove --dry-run to apply.', plan);
 
-  // A stored goal has the consent that it needs, unless an obstacle says otherwise.
+  // A stored goal needs no new confirmation, unless it has the obstacle 'too-few-brokers'.
   const isRunning = goal.pending(progress) === 'all' && !progress.obstacles.some(({ kind }) => kind === 'too-few-brokers');
   if (isRunning) {
     printNotice(`The controller already works on ${goal.name}.`);
@@ -83,7 +83,7 @@ async function pursueGoal(cluster: Cluster, goal: Goal, flags: GoalFlags, progre
   } else {
     if (fewerReplicas !== undefined && !flags.yes)
       await confirm('Continue with fewer replicas?', 'The retirement lowers replication factors.');
-    // The consent covers only what the user has seen.
+    // Allow fewer replicas only if the user has seen that in the plan.
     await alterGoals(cluster, { ...request, allowFewerReplicas: fewerReplicas !== undefined });
   }
 

@@ -10,14 +10,14 @@ import type { Goal } from './goal.ts';
 const polling = { initialMs: 50, maxMs: 500 };
 const requestTimeoutMs = 3_000;
 const lineIntervalMs = 5_000;
-/** Restarts and elections cause short obstacles, which are not worth a message. */
+/** An obstacle is printed only after this time, because restarts and elections cause brief obstacles. */
 const reportAfterMs = 3_000;
 /** These obstacles need a decision of the operator, so the command stops waiting. */
 const blockingKinds: readonly string[] = ['no-leader', 'too-few-brokers'] satisfies ObstacleKind[];
 const blockedAfterMs = 10_000;
 /** Long enough for the restart of a single voter. */
 const controllerTimeoutMs = 60_000;
-/** With fewer bytes to copy, the bar counts partitions. */
+/** With fewer bytes to copy than this, the bar counts partitions instead of bytes. */
 const minShownBytes = 1024n * 1024n;
 
 /** Why the command has stopped waiting. */
@@ -64,7 +64,7 @@ export async function watchGoal(anyCluster: Cluster, goal: Goal, isInterrupted: 
   }
 }
 
-/** Tracks the age of each obstacle by kind and broker. The message is no key, because its list of partitions changes. */
+/** Tracks the age of each obstacle by kind and broker. The message is not part of the key, because its list of partitions changes. */
 class ObstacleTimes {
   #since: ReadonlyMap<string, number> = new Map();
 
@@ -79,7 +79,7 @@ class ObstacleTimes {
 class GoalDisplay {
   #bar: Progress | undefined;
   #countsBytes = false;
-  /** Never falls, because a new controller counts the completed work from 0. */
+  /** The total never decreases, although a new controller counts the completed work from 0. */
   #total = 0;
   readonly #noted = new Set<string>();
 

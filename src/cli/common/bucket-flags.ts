@@ -35,8 +35,9 @@ export function findBucketUrl(flags: BucketFlags, environment: Environment = pro
 }
 
 /**
- * Opens the bucket of a command, without sending a request. By default, the store repeats requests after a short outage. The caller closes it.
- * @throws CliError if --bucket is missing or invalid, or the key is
+ * Opens the bucket of a command, without sending a request. By default, the store retries requests after a short outage. The caller closes
+ * the store.
+ * @throws CliError if --bucket is missing or invalid, or if the key is invalid
  */
 export async function openBucket(
   flags: BucketFlags,

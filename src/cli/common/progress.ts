@@ -42,7 +42,7 @@ export async function progressBar(
   const { default: cliProgress } = await import('cli-progress');
   let estimated: Estimate | undefined;
   const columns = stream.columns || 120;
-  // The terminal cuts a long line, and the remaining time is at its end.
+  // Omit the amounts on a narrow terminal, which would cut off the remaining time at the end of the line.
   const amounts = columns < label.length + 70 ? '' : ' | {value}/{total} | {rate}/s';
   const bar: SingleBar = new cliProgress.SingleBar(
     {
@@ -69,7 +69,7 @@ export async function progressBar(
   let first = { done: 0, at: process.uptime() };
   return {
     at: (done, estimate) => {
-      // Work with an estimate may have begun before this process.
+      // Measure the rate from the first estimate, because the work may have begun before this process started.
       if (estimate !== undefined && estimated === undefined) first = { done, at: process.uptime() };
       estimated = estimate;
       state = { done, rate: formatAmount(Math.max(0, done - first.done) / Math.max(0.001, process.uptime() - first.at)) };

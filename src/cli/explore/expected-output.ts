@@ -4,18 +4,22 @@ import { listFirst } from '#notation';
 const maxListed = 3;
 const maxLength = 100;
 
-/** The parts of a key and a value by their place: the fields of JSON, or the words of other text. */
+/** The parts of a key and a value, keyed by position: the fields of JSON, or the words of other text. */
 type Fields = Map<string, string>;
 
 /** What a correct service promises about the records of one key. */
 export interface KeyRules {
-  /** Each record replaces the one before. Kafka Streams, for example, leaves out updates depending on the time of its commits. */
+  /**
+   * Whether each record replaces the previous record of its key. Kafka Streams, for example, omits updates depending on when it commits.
+   */
   readonly isTable: boolean;
-  /** The keys whose input has an order, or 'all'. Kafka keeps no order across partitions. */
+  /** The keys whose input is ordered, or 'all'. Kafka keeps no order across partitions. */
   readonly ordered: ReadonlySet<string | null> | 'all';
 }
 
-/** The output of one topic without faults. Two runs show what may differ, such as times and random ids. */
+/**
+ * The expected output of one topic, from runs without faults. Comparing two runs shows which fields may vary, such as times and random ids.
+ */
 export class ExpectedOutput {
   readonly #topic: string;
   readonly #records: readonly ReadRecord[];
@@ -41,7 +45,7 @@ export class ExpectedOutput {
     return this.#resultsIn(records).length >= this.count;
   }
 
-  /** Ignores the fields in which a record of a second run differs from the most similar expected one. */
+  /** Learns which fields to ignore: those in which a record of a second run differs from the most similar expected record. */
   learnFrom(records: readonly ReadRecord[]): void {
     const expected = this.#records.map(fieldsOf);
     for (const fields of this.#resultsIn(records).map(fieldsOf)) {

@@ -37,7 +37,10 @@ const startTimeoutMs = 60_000;
 const commitTimeoutMs = 40_000;
 /** As for `docker stop`. */
 const stopGraceMs = 10_000;
-/** For a service that has ignored SIGTERM without faults. Otherwise, each of its stops would take the full time. */
+/**
+ * Grace period for a service that has ignored SIGTERM in a run without faults. Otherwise, each of its stops would take the full grace
+ * period.
+ */
 const shortGraceMs = 200;
 const minOutputTimeoutMs = 10_000;
 const shownLines = 10;
@@ -110,20 +113,20 @@ export async function runExplore(words: readonly string[], flags: ExploreFlags):
   }
 }
 
-/** The cluster checks the flags, but names them as options. */
+/** Replaces an option name in an error with its flag. The cluster validates the flags, but its errors use the option names. */
 function nameFlag(message: string): string {
   const option = /^(?:explore\(\): options\.)?(brokers|port|fault|skip)(?:\[\d+\])?=/;
   return message.replace(option, (_, name) => `--${name === 'brokers' ? 'count' : name}=`);
 }
 
-/** The explorer speaks of a test, but this user has none. */
+/** Replaces "test" with "service" in a message of the explorer, because the user of this command has no test. */
 function nameService(message: string): string {
   return message
     .replaceAll(/^The test /gm, 'The service ')
     .replace(/Create all its state.*/, 'Keep all its state in Kafka or in KAFKA_STATE_DIR, so that each run starts anew.');
 }
 
-/** A service that no fault has reached has not passed. */
+/** Prints the result. A service that no fault has reached does not pass. */
 function printResult({ summary, ...lists }: Exploration, { json }: ExploreFlags): ExitCode {
   const passed = lists.survived.length > 0;
   if (json) printJson({ passed, ...lists });
@@ -131,7 +134,7 @@ function printResult({ summary, ...lists }: Exploration, { json }: ExploreFlags)
   return passed ? exitCodes.ok : exitCodes.failed;
 }
 
-/** Takes the records out of the topics of the init file. A service that starts at the latest offset would not see them there. */
+/** Removes the records from the topics of the init file. A service that starts at the latest offset would not see them there. */
 async function takeInputs(cluster: KafkaCluster, file: string): Promise<Map<string, ReadRecord[]>> {
   const topics = cluster.declaredTopics.filter(({ records }) => records.length > 0);
   if (topics.length === 0) throw new CliError(`${file} has no records. Add some to the input topics of the service.`, exitCodes.usage);
@@ -141,7 +144,7 @@ async function takeInputs(cluster: KafkaCluster, file: string): Promise<Map<stri
   return new Map(inputs);
 }
 
-/** The test of a service that has none. Its runs without faults learn what to expect. */
+/** A generated test for a service that has no test of its own. It learns the expected output from runs without faults. */
 class OutputTest {
   readonly #cluster: KafkaCluster;
   readonly #inputs: ReadonlyMap<string, readonly ReadRecord[]>;
@@ -162,7 +165,7 @@ class OutputTest {
     const cluster = this.#cluster;
     const number = ++this.#runs;
     const groups = await this.#untilConsuming();
-    // Records that come before the input, such as a status at each start, are no result of it.
+    // Records written before the input, such as a status at each start, are not results of the input.
     const unrelated = this.#findWritten();
     for (const [topic, records] of this.#inputs) {
       const copies = records.map(({ keyBytes: key, valueBytes: value, headerList, partition, timestamp }) => {
@@ -183,7 +186,7 @@ class OutputTest {
       hasTimedOut ||= found === undefined;
       const records = found ?? (await cluster.records(topic).catch(ignoreError)) ?? [];
       const ignored = expected.varying.length;
-      // A coarse time, such as the minute, may differ only in a later run.
+      // Learn from every run without faults, because a coarse time, such as the minute, may differ only in a later run.
       if (!hasFault) expected.learnFrom(records);
       if (expected.varying.length > ignored)
         printNotice(`Ignoring what differs between these runs in ${topic}: ${expected.varying.join(', ')}.`);
@@ -216,13 +219,13 @@ class OutputTest {
     await Promise.all(groups.map((group) => this.#cluster.waitFor.lag(group, 0, { timeout: this.#timeoutMs }).catch(ignoreTimeout)));
   }
 
-  /** The service is done when it has committed its input, or has had the time for that. */
+  /** Learns the expected output. The service counts as done when it has committed its input, or has had enough time to commit. */
   async #learn(groups: readonly string[], ignored: ReadonlySet<string>): Promise<void> {
     const cluster = this.#cluster;
     await this.#untilCommitted(groups);
     const isOutput = (topic: string) => !ignored.has(topic) && !isSystemTopic(topic) && !/-(changelog|repartition)$/.test(topic);
     const findOutputs = () => new Set(this.#findWritten().filter(isOutput));
-    // A service may commit before it writes.
+    // Also wait for output, because a service may commit before it writes.
     const [anyTopic] = this.#inputs.keys();
     await cluster.records(anyTopic!, { until: () => findOutputs().size > 0 }).catch(ignoreTimeout);
     await cluster.records(anyTopic!, { until: () => false, timeout: 1_000 }).catch(ignoreTimeout);

@@ -27,7 +27,7 @@ export class ServiceProcess implements Service {
   constructor([program = '', ...args]: readonly string[], options: ProcessOptions) {
     this.#options = options;
     this.#child = spawn(program, args, {
-      // A script passes the fourth pipe on to its programs, even if it redirects their output.
+      // Add a fourth pipe, because a script passes it on to its child processes even if it redirects their output.
       stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
       detached: !isWindows,
       env: { ...process.env, ...options.environment },
@@ -37,7 +37,8 @@ export class ServiceProcess implements Service {
         this.#output = (this.#output + text).slice(-keptCharacters);
         if (options.isVerbose) printNotices(text);
       });
-    // The pipes close when the last process of the service has ended. One without them must not reach the next run.
+    // The pipes close when the last process of the service has ended. Kill any process that does not hold them, so that it does not survive
+    // into the next run.
     this.exited = new Promise<string>((resolve) => {
       this.#child.on('error', ({ message }) => resolve(message));
       this.#child.on('close', (code, signal) => resolve(signal === null ? `it exits with code ${code}` : `it ends with ${signal}`));

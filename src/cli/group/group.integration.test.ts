@@ -14,7 +14,7 @@ test.each([
   { flags: {}, text: '  No committed offsets.\n' },
   { flags: { members: true }, text: '  No active members.\n' },
   { flags: { state: true }, text: '' },
-])('group describe with $flags says what a group without offsets and members lacks', ({ flags, text }) => {
+])('group describe with $flags says what is missing for a group without offsets and members', ({ flags, text }) => {
   expect(overviewAsText({ group: emptyGroup, offsets: [] }, flags)).toBe(
     `readers: classic group, Empty, 0 members, coordinator 1\n${text}`,
   );

@@ -7,7 +7,7 @@ export function nextStepOf(groupId: string, cause: LagCause): string {
   return command === undefined ? cause.nextStep : `${cause.nextStep} For details, run: ${command}`;
 }
 
-/** None of these commands changes anything. */
+/** The command to suggest for a cause of lag. All of these commands are read-only. */
 function commandOf(groupId: string, { cause, topic, partition, offset, transactionalId }: LagCause): string | undefined {
   switch (cause) {
     case 'offline-partition':

@@ -106,7 +106,7 @@ export const cubTool: Tool = {
     const bootstrapServer = zooKeeper === undefined ? args.require('bootstrap_broker_list', 'b') : await replaceZooKeeper(zooKeeper, '-b');
     const commandConfig = args.get('config', 'c');
     await waitForCluster({ bootstrapServer, ...(commandConfig !== undefined && { commandConfig }) }, expected);
-    // Older init containers continue with `kafka-topics --zookeeper`, and mean this cluster.
+    // Save the address, because older init containers next run `kafka-topics --zookeeper`, which must reach this cluster.
     const platform = nodePlatform();
     if (readBrokerAddress(platform.disk) === undefined) await saveBrokerAddress(platform, bootstrapServer);
   },

@@ -15,7 +15,7 @@ import { topicsTool } from './topics.ts';
 /** The release of Apache Kafka whose tools these imitate. */
 const kafkaVersion = '4.4.0';
 
-/** The tools of other Kafka images that work here. The other tools in {@link ownCommands} only name our command. */
+/** The tools of other Kafka images that work here. The other tools in {@link ownCommands} only print our equivalent command. */
 export const tools: Readonly<Record<string, Tool>> = {
   cub: cubTool,
   'kafka-acls': aclsTool,
@@ -57,7 +57,7 @@ export async function runTool(
     print(`${options}\nFor everything else, see: kafka-lite-cluster --help\n`);
     return exitCodes.ok;
   }
-  // The timers of a tool that waits for a broker do not keep the process alive.
+  // Keep the process alive explicitly, because the timers of a tool that waits for a broker do not.
   const releaseProcess = keepProcessAlive();
   try {
     const own = await tool.run(new ToolArguments(args, tool.options));

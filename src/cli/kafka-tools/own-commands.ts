@@ -2,8 +2,8 @@ import { hideSecret, quoteForShell } from '#platform/command-line.ts';
 import { guardTranslation } from '../own-command.ts';
 
 /**
- * Our commands for everything that Kafka's tools can do, by tool. A key is an option or an action of the tool, and the first match wins. The
- * empty key always matches. TOPIC and GROUP become the values that the user has typed.
+ * Our equivalent commands for each of Kafka's tools. A key is an option or an action of the tool, and the first match wins. The empty key
+ * always matches. TOPIC and GROUP become the values that the user has typed.
  */
 export const ownCommands: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   cub: { '': 'doctor' },

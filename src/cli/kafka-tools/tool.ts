@@ -43,7 +43,7 @@ export class ToolArguments {
     return this.#values.has(name);
   }
 
-  /** Returns all values of options that mean the same. */
+  /** Returns all values of an option that has several names. */
   all(...names: string[]): string[] {
     return names.flatMap((name) => this.#values.get(name) ?? []);
   }
@@ -87,7 +87,7 @@ export function parsePairs(pairs: readonly string[]): Record<string, string> {
   return Object.fromEntries(
     pairs.map((pair) => {
       const [, name, value] = /^\s*([^=\s]+)\s*=(.*)$/s.exec(pair) ?? [];
-      // The text is not repeated, because it may be a password.
+      // Omit the text from the error, because it may be a password.
       if (name === undefined) throw new CliError('Write each setting as name=value.');
       return [name, value!.replace(/^\[(.*)\]$/s, '$1')];
     }),

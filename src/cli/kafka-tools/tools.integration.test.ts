@@ -72,7 +72,7 @@ describe("Kafka's tools with a running broker", { timeout: 60_000 }, () => {
     );
   });
 
-  test('kafka-acls adds the ACLs of a role, and does not take a name with * for a prefix', async () => {
+  test('kafka-acls adds the ACLs of a role, and treats a name that ends with * as a literal, not as a prefix', async () => {
     await outputOf('kafka-acls --add --allow-principal User:a --producer --topic x --resource-pattern-type prefixed');
     await outputOf('kafka-acls --add --deny-principal User:b --deny-host 10.0.0.1 --operation DescribeConfigs --topic y*');
 
@@ -104,7 +104,7 @@ describe("Kafka's tools with a running broker", { timeout: 60_000 }, () => {
     ],
     ['kafka-cluster cluster-id', /^Cluster ID: [\w-]{22}\n$/],
     ['kafka-metadata-quorum describe --status', /^ClusterId: {14}[\w-]{22}\nLeaderId: {15}1\n/],
-  ])('%s prints the lines that health checks search', async (line, expected) => {
+  ])('%s prints the lines that health checks look for', async (line, expected) => {
     expect(await outputOf(line)).toMatch(expected);
   });
 

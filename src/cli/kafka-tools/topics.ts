@@ -26,7 +26,7 @@ export const topicsTool: Tool = {
   options: `${clusterOptions} zookeeper= list create describe alter delete topic= partitions= replication-factor= config= if-exists if-not-exists exclude-internal ${Object.keys(partitionFilters).join(' ')}`,
   async run(args) {
     const action = args.action({ list, create, describe, alter, delete: remove });
-    // Kafka also rejects this, and ignoring it would hide that the setting has not changed.
+    // Reject --config, as Kafka does. Ignoring it would hide that the setting has not changed.
     if (action !== create && args.has('config')) throw new UnsupportedError('--config without --create');
     return connect(args, (cluster) =>
       action(cluster, args).catch((error: unknown) => {

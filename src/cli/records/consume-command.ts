@@ -73,7 +73,7 @@ export async function consumeTopic(
   return consumeRanges(cluster, topic, ranges, plan, output, sink);
 }
 
-/** Explains why ranges end before the high watermark. Undefined if they do not. */
+/** Returns a message if an open transaction ends a range before the high watermark; otherwise undefined. */
 export async function describeOpenTransactions(
   cluster: Cluster,
   { name, partitions }: KnownTopic,

@@ -40,7 +40,7 @@ test.each(['%x', '50%', '%k{rot13}', '%o{hex}'])('--format=%s is rejected, becau
   expect(() => parseFormat(format, 'orders', '')).toThrow(`-f=${format}`);
 });
 
-test('a terminal shows binary numbers, and a pipe only with a format', async () => {
+test('binary numbers are printed as decimals on a terminal, but in a pipe only if the format asks for it', async () => {
   const key = Buffer.from('0020000000000001', 'hex');
   const binary = { key, headers: [{ key: 'retry_topic-attempts', value: Buffer.of(2) }] };
 

@@ -178,7 +178,7 @@ async function createPlainTarget(cluster: Cluster, topic: KnownTopic, plan: Prod
       );
       const origin = source === topic.name ? parsed : originOfDeadLetter(headers);
       if (origin?.topic !== topic.name || !(origin.partition! < topic.partitions.length)) return add(parsed);
-      // The key is unchanged if it is still found where the record was read.
+      // Keep the original partition only if the source partition still has this key, which shows that the key was not edited.
       return finderOf(source)
         .then((find) => find?.(from, sourceOffset, parsed.key ?? plan.key ?? null))
         .then((found) => add(parsed, found === undefined ? undefined : origin.partition));

@@ -25,7 +25,7 @@ import { registryTransport } from '../common/registry-transport.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { printNotice } from '../print.ts';
 
-/** While the cluster has no schemas, a command that follows a topic checks this often whether it has got some. */
+/** Interval at which a command that follows a topic checks for schemas, while the cluster has none. */
 const recheckMs = 1_000;
 
 export interface RegistryFlags {
@@ -65,7 +65,7 @@ export function connectToSchemas(cluster: Cluster, credentials: ClientCredential
   };
 }
 
-/** Other Kafka brokers log an error for an HTTP request, so they never get one. */
+/** Detects our brokers through ApiVersions, because other Kafka brokers log an error for an HTTP request. */
 async function isOurCluster(cluster: Cluster): Promise<boolean> {
   const request = { clientSoftwareName: 'kafka-lite-cluster', clientSoftwareVersion: programVersion(), includePrivateApis: true };
   const { apiKeys } = await cluster.send('anyone', apiVersions, request);
@@ -118,7 +118,7 @@ export class InputEncoder {
       await this.#access.clock.scheduler.run(this.#encoder.findSchemas());
     } catch (error) {
       const isOptional = this.#flags.schemaRegistry === undefined && !this.#encoder.isChosen('key') && !this.#encoder.isChosen('value');
-      // A listener can be closed to HTTP, or to this login. Kafka clients can then still write.
+      // Continue without schemas if the listener refuses HTTP or this login, because Kafka clients can still write.
       if (!(isOptional && error instanceof RegistryError && (error.is('FORWARDING_FAILED') || [401, 403].includes(error.status))))
         throw asCliError(error, '');
       printNotice(`warning: records are written without a schema, as with --no-encode. ${error.message}`);

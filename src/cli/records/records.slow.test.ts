@@ -50,7 +50,7 @@ describe('produce and consume with a running broker', { timeout: 60_000 }, () =>
       .split('\n')
       .map((line) => JSON.parse(line));
 
-  test('a record that is produced to its own topic again keeps its partition, unless the key or the flags differ', async () => {
+  test('a record that is produced again to its own topic keeps its partition, unless the key or the flags differ', async () => {
     await run('', 'topic', 'create', 'prices', '--partitions=6');
     await run('old', 'produce', 'prices', '-k', 'cake', '-p', '3');
     const [original] = parseLines((await run('', 'consume', 'prices', '-e', '-o', 'ndjson')).output);

@@ -33,11 +33,11 @@ export async function schemaConfig(argument: string | undefined, flags: SchemaCo
         .listVersions(subject)
         .catch((error) => explainNotFound(registry, subject, error))
         .catch((error) => (error instanceof CliError ? printNotice(`warning: ${error.message}`) : Promise.reject(error)));
-    // A read-only scope rejects changes of its config.
+    // Set a read-only mode last and any other mode first, because a read-only scope rejects config changes.
     const isFreezing = newMode?.startsWith('READONLY');
     if (newMode !== undefined && !isFreezing) await registry.setMode(subject, newMode);
     if ((level ?? policy) !== undefined) {
-      // A config without a level would mean BACKWARD, instead of the inherited level.
+      // Send the inherited level explicitly, because a config without a level would mean BACKWARD.
       const compatibilityLevel = level ?? (await registry.getConfig(subject, { defaultToGlobal: true })).compatibilityLevel;
       await registry.updateConfig(subject, { compatibilityLevel, compatibilityPolicy: policy });
     }

@@ -17,7 +17,9 @@ export interface SchemaImportFlags extends RegistryFlags {
   dryRun?: boolean;
 }
 
-/** `schema import`: copies what the target lacks of another registry. Keeps no state, because the target itself shows the progress. */
+/**
+ * `schema import`: copies the missing schemas from another registry. Keeps no state, because the target registry itself shows the progress.
+ */
 export async function schemaImport(url: string, flags: SchemaImportFlags): Promise<ExitCode> {
   const source = await connectToUrl(url, '--source-config', flags.sourceConfig);
   return withRegistry(flags, async (target) => {
@@ -46,7 +48,7 @@ export async function schemaImport(url: string, flags: SchemaImportFlags): Promi
 }
 
 async function withProgress<T>(label: string, work: (onProgress: (done: number, total: number) => void) => Promise<T>): Promise<T> {
-  // The total is known only with the first call.
+  // Create the progress bar at the first callback, because the total is unknown before.
   let progress: Promise<Progress> | undefined;
   let isOver = false;
   try {

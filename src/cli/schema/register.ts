@@ -15,7 +15,7 @@ export async function schemaRegister(first: string | undefined, second: string |
   const schemas = await readSchemaFiles([first, second], flags);
   const options = { normalize: flags.normalize };
   const results = await withRegistry(flags, async (registry) => {
-    // Otherwise a rejected schema would leave new versions of its imports behind.
+    // Check first, so that a rejected schema leaves no new versions of its imports behind.
     if (schemas.length > 1) throwIfIncompatible(await checkSchemas(registry, schemas, options));
     const registered = new Map<LocalSchema, SubjectVersion>();
     const register = async (schema: LocalSchema) => {
@@ -25,7 +25,7 @@ export async function schemaRegister(first: string | undefined, second: string |
       const stored: Registration =
         existing ??
         (await registry.register(subject, request, options).catch(async (error: unknown) => {
-          // This prints each reason on its own line.
+          // Repeat the check, because its error lists each reason on its own line.
           if (error instanceof RegistryError && error.is('INCOMPATIBLE_SCHEMA'))
             throwIfIncompatible(await checkSchemas(registry, schemas, options));
           throw error;

@@ -60,7 +60,7 @@ function readReference(text: string): LocalReference {
   return { name, subject, version: version === undefined ? undefined : Number(version) };
 }
 
-/** Adds the file to an error about its schema. A reference that does not exist makes the schema invalid. */
+/** Rethrows a schema error with the name of the schema's file. Reports a missing reference as an invalid schema. */
 export function blameSchema(schema: LocalSchema, error: unknown): never {
   if (!(error instanceof RegistryError)) throw error;
   if (error.is('INVALID_SCHEMA')) throw new RegistryError('INVALID_SCHEMA', describeInvalidSchema(schema, error.message));

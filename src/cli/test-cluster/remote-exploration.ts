@@ -36,7 +36,7 @@ export class RemoteExploration {
     });
   }
 
-  /** Waits until the parent must stop or start all its services. @param error that of the previous action */
+  /** Waits until the parent must stop or start all its services. @param error the error of the previous action, if it failed */
   async nextAction(error: RemoteError | null | undefined): Promise<Action> {
     if (error) this.#done?.reject(toError(error));
     else this.#done?.resolve();
@@ -55,7 +55,7 @@ export class RemoteExploration {
   }
 
   /**
-   * @param error that of the test
+   * @param error the error of the test, if it failed
    * @returns no result if another run follows
    * @throws ExploreError
    */

@@ -48,7 +48,7 @@ interface State {
 
 type Command = (cluster: KafkaCluster, request: Request, state: State) => unknown;
 
-/** Later requests do not queue behind these commands, because a test that has timed out in one needs its report. */
+/** Commands that do not block later requests, because a test that times out in such a command still needs its report. */
 const waits = new Map<string, Command>([
   ['waitForGroup', (cluster, { group, state, wait }) => cluster.waitFor.group(group, state, wait)],
   ['waitForLag', (cluster, { group, lag, wait }) => cluster.waitFor.lag(group, lag, wait)],

@@ -27,7 +27,7 @@ export async function topicAlter(name: string, flags: TopicAlterFlags): Promise<
     throw new CliError('Nothing to change. Add --partitions or --replication-factor.', exitCodes.usage);
   const run = async (cluster: Cluster) => {
     const before = (await requireTopic(cluster, name)).partitions.length;
-    // A repeated command with both flags must get to its goal.
+    // With both flags, skip an unchanged partition count, so that a repeated command still sets the replication factor.
     if (partitions !== undefined && (goal === undefined || partitions !== before)) {
       await addPartitions(cluster, name, partitions, flags.dryRun === true);
       const has = flags.dryRun ? `would have ${partitions} partitions` : `has ${partitions} partitions now`;

@@ -32,7 +32,8 @@ export function runCopy(sourceName: string, targetName: string | undefined, flag
     withCluster(targetFlags(flags), async (target) => {
       const from = await requireTopic(source, sourceName);
       const to = await findOrCreateTarget(target, as, { cluster: source, topic: from }, printNotice);
-      // If --to contains brokers of the source cluster, the target may be the source topic itself. A restored cluster has its topic ids too.
+      // Reject a copy onto the source topic itself, which --to may reach. Compare the clusters too, because a restored cluster has the same
+      // topic ids.
       if (to.id === from.id && to.id !== zeroUuid && (await isSameCluster(source, target))) throw sameTopicError(sourceName);
       const started = await startCopy({
         source: { cluster: source, topic: from },

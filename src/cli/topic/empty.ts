@@ -25,7 +25,7 @@ export async function topicEmpty(name: string, flags: AdminFlags & ConfirmFlags)
     }
     if (records > 0n) {
       await confirmLoss(flags, `Empty ${name}?`, () => [`all records of topic ${name}: ${formatTotals(totals).join(', ')}`]);
-      // Records that arrive during the question are kept, because the user has not counted them in.
+      // Keep records that arrive during the confirmation prompt, because the user has not agreed to delete them.
       const ends = partitions.map(({ latest }, partition) => ({ topic: name, partition, offset: latest! }));
       const failures = (await deleteRecordsBefore(cluster, ends)).flatMap((result) => ('error' in result ? [result.error] : []));
       if (failures.length > 0) {

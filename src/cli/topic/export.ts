@@ -62,7 +62,7 @@ export async function runExport(name: string, path: string | undefined, flags: E
     opened = destination;
     return await withCluster(flags, async (cluster, credentials) => {
       const topic = await requireTopic(cluster, name);
-      // An export does not need the right to read configs.
+      // Ignore errors, so that an export works without the permission to read configs.
       if (await findUnfinishedRestore(cluster, name).catch(ignoreError))
         printNotice(`warning: the restore of ${name} has not finished, so the export lacks records.`);
       const access: SchemaAccess = connectToSchemas(cluster, credentials, flags);
@@ -155,7 +155,7 @@ async function readRanges(work: Export, ranges: readonly ReadRange[], stopped: P
   return positions;
 }
 
-/** The file comes first, so a crash between the two steps repeats records, and skips none. */
+/** Saves the progress. The file is completed first, so a crash between the two steps repeats records, but skips none. */
 async function saveProgress({ cluster, topic, path }: Export, group: string, positions: ReadonlyMap<number, bigint>): Promise<void> {
   const offsets = Array.from(positions, ([partition, offset]) => ({ topic: topic.name, partition, offset }));
   try {

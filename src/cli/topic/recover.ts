@@ -83,7 +83,7 @@ async function selectPartitions(cluster: Cluster, topic: string | undefined, ind
   return (await describeTopics(cluster, [topic])).map((each) => ({ ...each, partitions: each.partitions.filter(isSelected) }));
 }
 
-/** A hash of all that the operator's decision depends on. */
+/** Returns the id for --plan: a hash of everything that the operator's decision depends on. */
 function idOf(plans: readonly Recovery[]): string {
   const facts = plans.map((plan) => {
     if (isDamagePlan(plan)) return [plan.partition, plan.leader, plan.damagedRanges, plan.downBrokers];

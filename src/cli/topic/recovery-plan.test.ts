@@ -38,7 +38,7 @@ test('the highest leader epoch wins over a longer log, whose uncommitted records
   expect(explain(replicas)).toEqual(['Election: broker 3', unknownFrom(60)]);
 });
 
-test('a replica that the operator prefers loses the offsets from where it diverges, not from its end', () => {
+test("electing the operator's preferred replica loses the offsets from where it diverges, not from its log end", () => {
   const replicas = [down, live(2, { 1: 55 }, { highWatermark: 50n }), live(3, { 1: 50, 3: 60 })];
 
   expect(explain(replicas, { elect: 2 })).toEqual([
@@ -62,7 +62,7 @@ test.each([
   expect(explain([down, live(2, { 3: 60 })], { furthestGroup: { group: 'billing', offset } })[1]).toBe(expected);
 });
 
-test('the end is exact if the last leader knows it, whatever a group has committed', () => {
+test('the range of lost offsets is exact if the last leader knows its log end, whatever a group has committed', () => {
   const corrupt = live(1, { 3: 100 }, { state: 'corrupt', damagedRanges: [{ startOffset: 10n, endOffset: 20n }] });
   const changes = { furthestGroup: { group: 'billing', offset: 999n } };
 
@@ -73,7 +73,7 @@ test('the end is exact if the last leader knows it, whatever a group has committ
   expect(explain([corrupt, live(2, { 3: 100 })])).toEqual(['Election: broker 2', 'Lost: nothing']);
 });
 
-test('a log that has lost its end proves only its recovery point, and another replica keeps what it has beyond', () => {
+test('a log with a lost tail counts only up to its recovery point, and the longer log of another replica is kept', () => {
   const corrupt = live(1, { 3: 30 }, { state: 'corrupt', formerEndOffset: 80n, isFormerEndExact: false });
 
   expect(explain([corrupt, live(2, { 3: 60 })])).toEqual([
@@ -94,6 +94,6 @@ test('an open transaction causes a warning', () => {
   expect(explain([down, live(2, { 3: 60 }, { openTransactionOffset: 58n })]).at(-1)).toContain('transactions from offset 58 on');
 });
 
-test('no replica is elected if the wanted one is down', () => {
+test('no replica is elected if the requested replica is down', () => {
   expect(explain([down, live(2, { 3: 60 })], { elect: 1 })).toEqual([expect.stringContaining('No election')]);
 });

@@ -1,4 +1,4 @@
-/** Puts the plan for an offline partition into words. Ranges of offsets include both ends. */
+/** Formats the recovery plan of an offline partition as text. Offset ranges include both ends. */
 
 import { nameOf } from '#client';
 import {

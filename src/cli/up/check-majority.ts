@@ -11,7 +11,7 @@ export async function checkMajority({ brokers, dataDirectory }: Pick<ClusterPlan
   if (dataDirectory === undefined) return;
   const started = brokers.filter(({ hasData }) => hasData);
   const ids = idsWithData(disk, dataDirectory);
-  // Usually, the same brokers start again. Then save the time to load the Raft code and to read the metadata logs.
+  // Skip the check in the usual case that the same brokers start again. This avoids loading the Raft code and reading the metadata logs.
   if (ids.length === 0 || (started.length === ids.length && started.length === brokers.length)) return;
   const { readStoredVoters } = await import('#raft');
   // The first brokers may have been retired and deleted. Started alone, they would form a second cluster.
@@ -20,7 +20,7 @@ export async function checkMajority({ brokers, dataDirectory }: Pick<ClusterPlan
   const isMajority = (voters: readonly number[], ids: readonly number[]) =>
     voters.filter((id) => ids.includes(id)).length * 2 > voters.length;
   const startedIds = started.map(({ id }) => id);
-  // A broker that was stopped earlier than the others may have old voters.
+  // One stored voter set with a majority is enough, because a broker that stopped earlier may have an outdated set.
   if (stored.some((voters) => voters === undefined || isMajority(voters, startedIds))) return;
   const [voters] = stored;
   if (voters === undefined) return;

@@ -10,7 +10,7 @@ import type { ClusterPlan } from './up-options.ts';
 export async function checkReplicas({ brokers, dataDirectory, properties }: ClusterPlan, platform: Platform): Promise<void> {
   const ids = idsWithData(platform.disk, dataDirectory!);
   const isLeftOut = (id: number) => id > brokers.length && ids.includes(id);
-  // A broker explains a corrupt log better.
+  // Ignore a corrupt log here, because the broker reports it with a better message.
   const logs = await Promise.all(ids.map((id) => readStoredMetadata(platform.disk, `${dataDirectory}/${id}`).catch(ignoreError)));
   const [latest] = logs
     .filter((log) => log !== undefined)

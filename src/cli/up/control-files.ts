@@ -14,7 +14,7 @@ export function downCommand(data: string | undefined): string {
   return data === undefined ? commandLine`down` : commandLine`down --data=${resolve(data)}`;
 }
 
-/** What a running `up` tells about itself. */
+/** The status that a running `up` reports to other commands. */
 export interface UpReport {
   readonly pid: number;
   readonly flags: UpFlags;
@@ -24,8 +24,8 @@ export interface UpReport {
 }
 
 /**
- * The files in `DATA/.up`, through which `up --detach` and `down` reach the `up` that has locked this directory. They send no signals,
- * because a process id may be reused, and Windows has no clean signal. The path of a Unix socket would be limited to 104 bytes.
+ * Control files in `DATA/.up`. `up --detach` and `down` use them to reach the `up` process that has locked this directory. Signals are not
+ * used, because a process id may be reused, and Windows has no clean signal. The path of a Unix socket would be limited to 104 bytes.
  */
 export class ControlFiles {
   readonly dataDirectory: string;
@@ -59,7 +59,7 @@ export class ControlFiles {
     this.#lock = checkFormatAndLock(disk, this.#directory);
     for (const name of ['stop', 'exit-code']) disk.remove(`${this.#directory}/${name}`);
     const answer = async () => {
-      // After the deletion of its data, `down` could not find a detached cluster any more.
+      // A detached cluster also stops if its data was deleted, because `down` could no longer find it.
       if (this.#exists('stop') || (up.isDetached && !this.#exists('.lock'))) return up.stop();
       if (!this.#exists('report'))
         await disk.replace(`${this.#directory}/report`, Buffer.from(JSON.stringify(up.report())), 'create-private');
@@ -79,7 +79,7 @@ export class ControlFiles {
       await this.#platform.disk.replace(`${this.#directory}/exit-code`, Buffer.from(`${code}`)).catch(ignoreError);
   }
 
-  /** Deletes the report, so that `up` writes a new one. @returns the old one. The first call may return that of a dead process */
+  /** Deletes the report, so that `up` writes a new one. @returns the deleted report. On the first call, it may come from a dead process */
   takeReport(): UpReport | undefined {
     const text = readTextIfExists(this.#platform.disk, `${this.#directory}/report`);
     if (text !== undefined) this.#platform.disk.remove(`${this.#directory}/report`);

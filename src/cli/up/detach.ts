@@ -41,7 +41,7 @@ export async function runDetach(flags: UpFlags & { timeout: string }): Promise<E
           `A cluster already runs with the data in ${files.dataDirectory}, but differs in ${others.join(', ')}. Use another --data and --port, or stop it: ${downCommand(flags.data)}`,
           exitCodes.usage,
         );
-      // A new cluster logs its problems itself.
+      // Print problems only for a cluster that was already running, because a new cluster logs them itself.
       if (child === undefined) for (const each of report.problems) if (!problems.includes(each)) printNotice(each);
       problems = report.problems;
       if (report.ready === undefined || interruption !== undefined) continue;
@@ -107,7 +107,10 @@ function startWaiting(timeout: string, logFile: string, { clock, disk }: Platfor
   return { wait, printNewLog };
 }
 
-/** Repeats this command in a session of its own, without our terminal and pipes. It stops if the channel closes before `stay`. */
+/**
+ * Runs this command again in a new session, without our terminal and pipes. The child stops if the IPC channel closes before it receives
+ * `stay`.
+ */
 async function spawnDetached(logFile: string): Promise<ChildProcess> {
   const [command, ...args] = ownCommand();
   const log = openLogFile(logFile);
@@ -121,7 +124,7 @@ function hasEnded({ exitCode, signalCode }: ChildProcess): boolean {
   return exitCode !== null || signalCode !== null;
 }
 
-/** Names the flags with which two commands ask for different clusters. */
+/** Returns the flags in which two `up` commands differ, so that they ask for different clusters. */
 function findOtherFlags(own: UpFlags, other: UpFlags): string[] {
   return (Object.keys({ ...own, ...other }) as (keyof UpFlags)[])
     .filter((name) => !['data', 'detach', 'json', 'timeout'].includes(name) && JSON.stringify(own[name]) !== JSON.stringify(other[name]))

@@ -52,7 +52,7 @@ export async function prepareCluster(flags: UpFlags, platform: Platform): Promis
   checkDataDirectories(plan, platform.disk);
   const restores = flags.restoreIfEmpty === true && needsRestore(platform.disk, used);
   if (!restores) {
-    // The brokers without such a directory could form an empty cluster.
+    // Refuse to start if a directory has an unfinished restore, because the other brokers could form an empty cluster.
     const unfinished = used.map((directory) => explainUnfinishedRestore(platform.disk, directory)).find(Boolean);
     if (unfinished !== undefined) throw new CliError(unfinished, exitCodes.usage);
     await checkMajority(plan, platform.disk);

@@ -51,7 +51,7 @@ export async function runUp(flags: UpFlags, isDetached = false): Promise<ExitCod
     try {
       if (!isDetached && !flags.memory) serve();
     } catch (error) {
-      // The brokers may be able to start, for example if only their own directories are writable.
+      // Only print a note, because the brokers may still start, for example if only their own directories are writable.
       if (!(error instanceof DiskError)) throw error;
       printNotice(`note: \`down\` cannot stop this cluster: ${error.message}.`);
     }
@@ -75,7 +75,7 @@ export async function runUp(flags: UpFlags, isDetached = false): Promise<ExitCod
 
   if (isDetached) {
     const abandon = () => stop();
-    // Node keeps early messages for the first listener, but not an early disconnect.
+    // Check for an earlier disconnect, because Node buffers only messages until the first listener is added.
     if (!process.connected) return exitCodes.ok;
     process.once('disconnect', abandon).once('message', () => process.off('disconnect', abandon));
     try {
@@ -97,7 +97,7 @@ export function printReady({ text, json }: NonNullable<UpReport['ready']>, flags
   else printExplanation(text);
 }
 
-/** Leaves out the broker's advice about --peers, which `up` sets itself. */
+/** Formats a broker's problem without its advice about --peers, because `up` sets that flag itself. */
 function explainProblem({ plan, problem }: SupervisedBroker): string {
   return `Broker ${plan.id} is not ready yet: ${problem?.replaceAll(/ in --peers| \([^()]*--peers\)|\. If [^.]*--peers/g, '')}`;
 }
@@ -123,7 +123,7 @@ export async function startBrokers(
   clock: Clock,
   isStopping: () => boolean,
 ): Promise<ClusterPlan | undefined> {
-  // A broker that replays its metadata log looks retired until it reaches the cancellation. So `up` never gives up on all of its brokers.
+  // Skip retired brokers, but never all brokers. A broker that replays its metadata log looks retired until it reaches the cancellation.
   const isLeftOut = ({ isRetired }: SupervisedBroker) => isRetired && brokers.some((other) => !other.isRetired);
   const untilAll = (group: readonly SupervisedBroker[], isDone: (broker: SupervisedBroker) => boolean) =>
     untilNone(() => group.filter((broker) => !isDone(broker) && !isLeftOut(broker)), clock, isStopping);
@@ -131,7 +131,8 @@ export async function startBrokers(
   for (const group of groups) {
     if (isStopping()) return undefined;
     for (const broker of group) broker.start();
-    // Do not wait until they are ready. A voter first wants to hear from its new peers, and an init file may need them for replicas.
+    // Wait until these brokers have started, not until they are ready. A voter first waits for its new peers, and an init file may need
+    // those peers for replicas.
     if (!(await untilAll(group, ({ hasStarted }) => hasStarted))) return undefined;
   }
   if (!(await untilAll(brokers, ({ problem }) => problem === undefined))) return undefined;

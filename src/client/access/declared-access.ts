@@ -1,6 +1,6 @@
 /**
- * Declared users and ACLs: those in init files and variables, and the first admin. Every start of every broker sees them again. So the
- * cluster records each one that was applied. A recorded user or ACL that is missing was removed, and stays removed.
+ * Declared users and ACLs: those in init files and variables, and the first admin. Every broker reads these declarations at every start, so
+ * the cluster records which were applied. If a recorded user or ACL is missing, someone has removed it, and it is not created again.
  */
 import { createHash } from 'node:crypto';
 import {
@@ -36,7 +36,10 @@ export interface DeclaredAccessOptions {
   /** Returns the metadata of a broker that has caught up. Kafka's protocol cannot tell whether a user has a certain password. */
   image(): Pick<MetadataImage, 'configs' | 'scramCredentials' | 'acls'>;
   warn(message: string): void;
-  /** True for a test cluster, which always gets the access in its options. It neither reads nor writes the record. */
+  /**
+   * True for a test cluster, which always gets the users and ACLs in its options. It neither reads nor writes the record of applied
+   * declarations.
+   */
   readonly undoesRemovals?: boolean | undefined;
 }
 
@@ -47,7 +50,7 @@ export async function findDeclaredUserState(
   user: DeclaredUser,
   options: Omit<DeclaredAccessOptions, 'random' | 'warn'>,
 ): Promise<DeclaredUserState> {
-  // Read both from one image. A later one may already record a user that another broker is creating.
+  // Read the credentials and the record from the same image. A later image may already record a user that another broker is creating.
   const image = options.image();
   if (image.scramCredentials.of(user.name) === undefined)
     return isRecordedIn(image, 'cluster.init.users', options)(user.name) ? 'removed' : 'never created';
@@ -128,7 +131,10 @@ function isRecordedIn(
   return (key) => hashes.includes(hashOf(key));
 }
 
-/** Call this after the creation. In the other order, a crash would make a user look removed. Appends, because brokers start together. */
+/**
+ * Records users or ACLs as applied. Call it after creating them, or a crash would make a user look removed. Appends, because brokers start
+ * concurrently.
+ */
 async function record(cluster: Cluster, name: InitConfigName, keys: readonly string[], options: DeclaredAccessOptions): Promise<void> {
   const isRecorded = isRecordedIn(options.image(), name, options);
   const hashes = new Set(keys.filter((key) => !isRecorded(key)).map(hashOf));

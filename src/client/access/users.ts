@@ -16,8 +16,9 @@ export interface User {
 }
 
 /**
- * Returns the users with these names who exist, sorted by name.
- * @param names empty for all users. The request supports null, too, but Apache Kafka 4.3 does not respond to it if the caller lacks DESCRIBE
+ * Returns the existing users among `names`, sorted by name.
+ * @param names empty for all users. The request supports null, too, but Apache Kafka 4.3 does not respond to it if the caller lacks
+ * DESCRIBE
  */
 export async function findUsers(cluster: Cluster, names: readonly string[]): Promise<User[]> {
   const users = [...new Set(names)].map((name) => ({ name }));

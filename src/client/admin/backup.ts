@@ -24,7 +24,7 @@ export interface BackupStatus {
 }
 
 /**
- * Requests the state of the backup from the controller, and retries while there is none.
+ * Requests the backup status from the controller, and retries while there is no controller.
  * @throws KafkaError, such as UNSUPPORTED_VERSION in Apache Kafka; NetworkError
  */
 export function readBackupStatus(cluster: Cluster): Promise<BackupStatus> {

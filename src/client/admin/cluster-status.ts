@@ -75,7 +75,7 @@ export async function readClusterStatus(anyCluster: Cluster): Promise<ClusterSta
     const broker = registered.get(id);
     const address = broker ?? known?.nodes.find(({ nodeId }) => nodeId === id)?.listeners[0];
     const directories = disks[running.indexOf(id)];
-    // Without a controller, nobody fences a broker that is down.
+    // Treat a broker that does not respond as down if there is no controller to fence it.
     const isSilent = known === undefined && directories instanceof NetworkError;
     const isRunning = broker === undefined ? !loads.has(id) && isFetching(known, id) : !broker.isFenced && !isSilent;
     return {
@@ -97,7 +97,10 @@ export async function readClusterStatus(anyCluster: Cluster): Promise<ClusterSta
   return { clusterId, controller: known?.leaderId ?? null, brokers: nodes, retired, goals, runningMoves, warnings };
 }
 
-/** Reconnects, because a closed connection does not show that a broker is down. A leader without its lease closes it after Metadata. */
+/**
+ * Reads the log directories of a broker. Reconnects, because a closed connection does not prove that the broker is down: a leader without
+ * its lease closes connections after a Metadata request.
+ */
 function readDisks(cluster: Cluster, brokerId: number): Promise<readonly LogDirectory[]> {
   const isRetriable = (error: unknown) => error instanceof NetworkError && error.code !== 'ETIMEDOUT';
   const options = { backoff: backoffs.request, timeoutMs: reconnectTimeoutMs, isRetriable };
@@ -163,7 +166,7 @@ function roleOf({ leaderId, currentVoters }: Quorum, id: number): NodeStatus['ro
   return currentVoters.some(({ replicaId }) => replicaId === id) ? 'voter' : 'observer';
 }
 
-/** True if a voter has fetched recently, by the clock of the controller. */
+/** True if a voter has fetched recently, according to the controller's clock. */
 function isFetching(quorum: Quorum | undefined, id: number): boolean {
   const lastFetchOf = (node: number | undefined) => quorum?.currentVoters.find(({ replicaId }) => replicaId === node)?.lastFetchTimestamp;
   return id === quorum?.leaderId || (lastFetchOf(quorum?.leaderId) ?? 0n) - (lastFetchOf(id) ?? -1n) <= maxSinceFetchMs;

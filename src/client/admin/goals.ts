@@ -26,7 +26,7 @@ export async function alterGoals(cluster: Cluster, request: GoalRequest): Promis
 }
 
 /**
- * Requests the goals and their progress from the controller, and retries while there is none.
+ * Requests the goals and their progress from the controller, and retries while there is no controller.
  * @throws KafkaError, such as UNSUPPORTED_VERSION in Apache Kafka; NetworkError
  */
 export function readGoalProgress(cluster: Cluster): Promise<GoalProgress> {

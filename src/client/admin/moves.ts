@@ -3,7 +3,7 @@ import { listPartitionReassignments } from '#protocol/apis/list-partition-reassi
 import { type Cluster, ifAvailable } from '../cluster.ts';
 import { type KnownPartition, nameOf } from '../metadata.ts';
 
-/** A cluster without a controller delays a list by this time. */
+/** Timeout for the controller's response. Without a controller, a listing is delayed by this time. */
 const controllerTimeoutMs = 1_000;
 
 type Replicas = Pick<KnownPartition, 'partition' | 'replicas' | 'isr'>;
@@ -23,7 +23,7 @@ export function hasReplicaOutsideIsr({ replicas, isr }: Pick<Replicas, 'replicas
 
 /**
  * Finds the running moves. Finds none without a controller, or without DESCRIBE on the cluster.
- * @param isNeeded false saves the request
+ * @param isNeeded false to skip the request
  */
 export async function readMoves(cluster: Cluster, isNeeded: boolean): Promise<Moves> {
   const requested = isNeeded && !cluster.hasLiveMetadata ? await ifAvailable(() => requestAddingReplicas(cluster)) : undefined;

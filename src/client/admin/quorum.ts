@@ -3,7 +3,7 @@ import type { Cluster, SendOptions } from '../cluster.ts';
 import { createRequestError } from './request-error.ts';
 
 export const metadataTopic = '__cluster_metadata';
-/** A voter counts as down if its last fetch is longer ago than this. A running voter fetches at least every 0.5 s. */
+/** A voter counts as down if its last fetch is older than this. A running voter fetches at least every 0.5 s. */
 export const maxSinceFetchMs = 5_000;
 
 /** The leader, voters and observers of the metadata log. */

@@ -79,7 +79,9 @@ export async function readTopicSettings(
   return settings;
 }
 
-/** Our brokers omit the schema settings of a topic while they are unset. Only their topics have `flush.mode`. */
+/**
+ * Returns the unset schema settings of a topic, which our brokers omit. Detects our brokers by `flush.mode`, which only their topics have.
+ */
 function unsetSchemaSettings(settings: readonly Setting[]): Setting[] {
   const names = new Set(settings.map(({ name }) => name));
   if (!names.has('flush.mode')) return [];

@@ -2,7 +2,7 @@ import { type Cluster, ClusterWithTimeouts } from '../cluster.ts';
 import { type OffsetBounds, readOffsetBounds } from './list-topics.ts';
 import { readPartitionSizes, type TopicSize } from './log-dirs.ts';
 
-/** A broker that hangs delays a list by this time. The totals of its partitions are then unknown. */
+/** Timeout for a broker's response. A hung broker delays a listing by this time, and the totals of its partitions are then unknown. */
 const brokerTimeoutMs = 5_000;
 
 /** The offsets and the size of a partition. */

@@ -24,8 +24,8 @@ const leaveEpoch = -1;
 const rejoinErrors: ReadonlySet<ErrorName> = new Set<ErrorName>(['UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH', 'GROUP_ID_NOT_FOUND']);
 
 /**
- * Result of a heartbeat. `assigned`: it has a new assignment. `fenced`: it lost all partitions and rejoins. `retry`: the coordinator is
- * unavailable. `unchanged`: it has the same assignment.
+ * Result of a heartbeat. `assigned`: the member has a new assignment. `fenced`: the member lost all partitions and rejoins. `retry`: the
+ * coordinator is unavailable. `unchanged`: the assignment is the same.
  */
 export type HeartbeatResult = 'assigned' | 'fenced' | 'retry' | 'unchanged';
 

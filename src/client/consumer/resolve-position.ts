@@ -22,12 +22,12 @@ export interface PositionSearch {
   readonly cluster: Cluster;
   readonly isolation: Isolation;
   readonly scan: ScanRecords;
-  /** Whether `+N` may be an offset that does not exist yet. Default: it is at most the end of the log. */
+  /** Whether `+N` may resolve to an offset that does not exist yet. By default, the offset is capped at the end of the log. */
   readonly mayBeAfterEnd?: boolean;
 }
 
 /**
- * Converts a position, as a user has given it, to an offset in each partition. An offset is not checked.
+ * Converts a position that the user has specified to an offset in each partition. Does not validate explicit offsets.
  * @returns the positions in the order of `requested`
  * @throws KafkaError if a partition is unavailable, or GROUP_ID_NOT_FOUND
  */

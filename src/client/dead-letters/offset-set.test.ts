@@ -20,7 +20,7 @@ test('after a commit, exactly the offsets that were never added are missing', ()
   );
 });
 
-test('adding a span looks at only a few of the others', () => {
+test('adding a span inspects only a few of the existing spans', () => {
   const set = new OffsetSet();
   for (let from = 0n; from < 2_000n; from += 2n) set.add({ from, until: from + 1n });
   let reads = 0;

@@ -4,7 +4,10 @@ export interface Span {
   readonly until: bigint;
 }
 
-/** A set of offsets of one partition. It is stored as a committed offset: all offsets below it, and those in its metadata. */
+/**
+ * A set of offsets of one partition, stored as a committed offset. The set contains all offsets below the committed offset, and the offsets
+ * listed in its metadata.
+ */
 export class OffsetSet {
   /** Ascending, with a gap between all neighbors. */
   readonly #spans: Span[] = [];
@@ -34,7 +37,10 @@ export class OffsetSet {
     this.#spans.splice(start, end - start, { from: first.from < from ? first.from : from, until: last.until > until ? last.until : until });
   }
 
-  /** A binary search, because a broker adds all ranges of an HTTP request in one turn of its event loop. */
+  /**
+   * Counts the leading spans that match. Uses binary search, because a broker adds all ranges of an HTTP request in one turn of its event
+   * loop.
+   */
   #countLeading(matches: (span: Span) => boolean): number {
     let [low, high] = [0, this.#spans.length];
     while (low < high) {

@@ -14,7 +14,7 @@ import { shareGroupOffsets } from '../share/share-offsets.ts';
 import type { Span } from './offset-set.ts';
 
 const readBytes = 256 * 1024;
-/** By this much, the clock of a producer may be ahead of the broker that wrote the dead letter. */
+/** How far a producer's clock may be ahead of the clock of the broker that wrote the dead letter. */
 const maxClockSkewMs = 60_000n;
 const maxGroupLength = 1_000;
 const maxOffset = 2n ** 63n - 1n;
@@ -22,7 +22,7 @@ const maxOffset = 2n ** 63n - 1n;
 /** Why a dead letter cannot be resent. */
 export interface Refusal {
   readonly reason: string;
-  /** The topic in its headers, if the user only has to allow it. */
+  /** The topic named in the dead letter's headers. Set only if the user can fix the refusal by allowing this topic. */
   readonly unconfirmedTopic?: string;
 }
 
@@ -49,8 +49,9 @@ export function readSpan(cluster: Cluster, topic: KnownTopic, partition: number,
 }
 
 /**
- * Returns a function that finds the {@link keptPartition} of a record that says where it was read. The user may have changed its key, or
- * read it in another cluster. So the function reads the original, or later records with its key if compaction has removed it.
+ * Returns a function that finds the {@link keptPartition} of a record from its source partition and offset. The user may have edited the
+ * key, or read the record in another cluster. So the function reads the original record, or later records with the same key if compaction
+ * has removed the original.
  */
 export function createPartitionFinder(cluster: Cluster, topic: KnownTopic) {
   const lastReads = new BoundedMap<number, Span & { readonly byKey: ReadonlyMap<string | undefined, LogRecord> }>(100);
@@ -71,7 +72,7 @@ export class Originals {
   readonly #cluster: Cluster;
   /** By name: the topic, or why it cannot be used. */
   readonly #topics = new BoundedMap<string, KnownTopic | string>(100);
-  /** By the name of a share group: the topics that it reads, if it has this dead-letter topic. */
+  /** The topics that each share group reads, by group name. Only for groups that use this dead-letter topic. */
   readonly #topicsOfGroups = new BoundedMap<string, ReadonlySet<string>>(100);
   readonly #letterTopic: string;
   readonly #namedTopics: readonly string[];
@@ -106,7 +107,8 @@ export class Originals {
       return { topic, partition, record: { key: letter.key, value: letter.value, headers } };
     }
     if (origin.offset === undefined) return unconfirmed;
-    // A worker can make its group read a topic. It may then get a record of that topic resent, but never one that it has made up.
+    // Compare the value with the original record, because a worker can subscribe its group to any topic. The worker may then get a real
+    // record resent, but never a forged record.
     const span = { from: origin.offset, until: origin.offset + 1n };
     const batches = kept === undefined ? [] : await readSpan(this.#cluster, topic, kept, span).catch(withoutEvidence);
     const source = batches.flatMap(({ records }) => records)[0];
@@ -144,7 +146,7 @@ export class Originals {
   }
 }
 
-/** Treats data that the user may not read as no evidence. */
+/** For `catch`: returns no data after a permanent Kafka error, such as a denied read. Rethrows all other errors. */
 function withoutEvidence(error: unknown): never[] {
   if (!(error instanceof KafkaError) || isRetriableFailure(error)) throw error;
   return [];

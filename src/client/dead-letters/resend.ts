@@ -43,7 +43,7 @@ export interface ResendOptions {
 export interface ResendResult {
   /** Number of records for each original topic. */
   readonly resent: { readonly topic: string; records: number }[];
-  /** Dead letters that cannot be resent, with the first of them for each reason. A later resend tries them again. */
+  /** Dead letters that cannot be resent, grouped by reason, with the first dead letter of each group. A later resend tries them again. */
   readonly skipped: (Refusal & { records: number; readonly partition: number; readonly offset: bigint })[];
   /** Number of selected offsets that were left out, because they were resent before. */
   resentBefore: number;
@@ -51,15 +51,16 @@ export interface ResendResult {
   readonly remaining: LetterRange[];
 }
 
-/** A record to write, and the offsets of the dead-letter topic that are done with it: its dead letter, and a gap before it. */
+/** A record to write, and the offsets of the dead-letter topic that this write completes: its dead letter, and any gap before it. */
 interface Pending extends Original {
   readonly span: Span;
 }
 
 /**
- * Sends dead letters back to the topic and partition in their headers, if a group or the user confirms that topic. The dead letters stay in their topic, so {@link resendGroupOf}
- * remembers them after each write. If a resend is killed between these two steps, or two run at once, records can be written twice.
- * Transactions would not help: share groups read aborted records by default.
+ * Sends dead letters back to the topic and partition in their headers, if a group or the user confirms that topic. The dead letters stay in
+ * their topic, so the group {@link resendGroupOf} stores the progress after each write. Records can be written twice if a resend is killed
+ * between the write and the commit, or if two resends run at once. Transactions would not help: share groups read aborted records by
+ * default.
  * @throws KafkaError, NetworkError, UnknownOutcomeError
  */
 export async function resendDeadLetters(cluster: Cluster, topic: KnownTopic, options: ResendOptions = {}): Promise<ResendResult> {
@@ -69,7 +70,7 @@ export async function resendDeadLetters(cluster: Cluster, topic: KnownTopic, opt
     throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic.name} has no partition ${unknown.partition}`);
   const [starts, ends, committed] = await Promise.all([
     findOffsetsOrThrow(cluster, partitions, earliestTimestamp),
-    // The end is fixed now. Otherwise, a record that fails again at once would be resent forever.
+    // Read the end offsets once, at the start. Otherwise, a record that fails again at once would be resent forever.
     findOffsetsOrThrow(cluster, partitions, latestTimestamp, 'read_committed'),
     committedOffsets(cluster, resendGroupOf(topic.name)),
   ]);
@@ -167,7 +168,7 @@ class Resend {
     return last.nextOffset;
   }
 
-  /** Writes records to the same partition. Skips those that it rejects, so that they do not block the others. */
+  /** Writes records to one partition. Skips records that the leader rejects, so that they do not block the others. */
   async #write(partition: number, records: readonly Pending[], done: OffsetSet): Promise<void> {
     const first = records[0]!;
     try {

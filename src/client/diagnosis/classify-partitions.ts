@@ -8,14 +8,20 @@ import type { LatePartition } from './late-partitions.ts';
 export const normalLagMs = 10_000;
 /** A partition stalls after this time without a commit, or after twice its usual time between commits. */
 export const minStallMs = 30_000;
-/** A busy consumer reads its partitions in turns. So one of them may wait longer while it works through a backlog in another. */
+/**
+ * Stall threshold for a partition whose consumer is busy with a backlog in another partition. It is higher, because a consumer reads its
+ * partitions in turns.
+ */
 const minSingleStallMs = 120_000;
 const minRestarts = 3;
 /** Kubernetes waits up to five minutes before it restarts a container again. */
 const maxRestartGapMs = 6 * 60_000;
 /** The speed of a consumer is measured over at least this time. */
 const minTrendMs = 20_000;
-/** A consumer has a backlog if each commit leaves this much work. A healthy one leaves what arrives until the next sample. */
+/**
+ * A consumer has a backlog if each commit leaves at least this much work unread. A healthy consumer leaves only the records that arrive
+ * before the next sample.
+ */
 const minBacklogMs = 15_000;
 const equalSpeedRatio = 0.9;
 
@@ -66,7 +72,8 @@ type Class = Pick<PartitionState, 'cause' | 'consumed' | 'produced'>;
 function classify(group: GroupFacts, facts: PartitionFacts, position: GroupPosition | undefined, isOwnerBusy: boolean): Class | undefined {
   if (!facts.isSubscribed) return group.members === 0 ? undefined : { cause: 'not-subscribed' };
   if (facts.unassignedMs >= 0) return undefined;
-  // The facts are up to one sample old. In a share group, one long job holds back the start offset.
+  // Check that the offset has not moved, because the facts can be one sample old. Exclude share groups, where one long job holds back the
+  // start offset.
   const isAtRest = group.type !== 'share' && (!facts.isCommitted || facts.offset === position?.currentOffset);
   if (isAtRest && keepsRestarting(facts)) return { cause: 'stuck' };
   const limitMs = Math.max(isOwnerBusy ? minSingleStallMs : minStallMs, ...facts.commits.map(({ busyMs }) => 2 * busyMs));
@@ -74,14 +81,14 @@ function classify(group: GroupFacts, facts: PartitionFacts, position: GroupPosit
   const isRead = group.members !== 0 || group.history?.readsWithoutMembers;
   if (!isRead || (position?.lagMs ?? normalLagMs) < normalLagMs) return undefined;
   if (group.type === 'share' || facts.waitingMs < limitMs - sampleIntervalMs / 2) return compareSpeeds(facts);
-  // A stall has ended since the last sample. Count its commit at once, so that the answer has no gap until the next sample.
+  // A stall has ended since the last sample. Count the new commit at once, so that the partition has a diagnosis before the next sample.
   const consumed = Number((position?.currentOffset ?? facts.offset) - facts.offset);
   if (consumed <= 0 || !facts.owner?.isPresent) return undefined;
   return compareSpeeds({ ...facts, commits: [{ consumed, busyMs: facts.ownedMs + sampleIntervalMs / 2, lag: Number(position!.lag) }] });
 }
 
 function keepsRestarting({ restarts, lastRestartAgeMs, waitingMs, ownedMs }: PartitionFacts): boolean {
-  // A consumer that has lasted much longer than the earlier ones has got past their problem.
+  // If the current consumer has run much longer than the earlier ones, assume that their problem is over.
   const hasSurvived = ownedMs > Math.max(2 * minStallMs, (2 * (waitingMs - ownedMs)) / restarts);
   return restarts >= minRestarts && lastRestartAgeMs < maxRestartGapMs && !hasSurvived;
 }
@@ -101,7 +108,7 @@ function compareSpeeds(facts: PartitionFacts): Class | undefined {
   }
   const speeds = { consumed: (records / busyMs) * 1000, produced: inputOf(facts) };
   if (busyMs < minTrendMs || leastLag < (speeds.consumed * minBacklogMs) / 1000) return undefined;
-  // A short pause lowers the speed of the consumer, so the backlog must also be large for the producers.
+  // Also require a large backlog relative to the produce rate, because a short pause lowers the measured consume rate.
   if (facts.commits.at(-1)!.lag < (speeds.produced * minBacklogMs) / 1000) return undefined;
   return { cause: speeds.produced < equalSpeedRatio * speeds.consumed ? 'catching-up' : 'slow', ...speeds };
 }
@@ -111,7 +118,10 @@ export function hasEqualSpeeds({ cause, consumed, produced }: Class): boolean {
   return cause === 'slow' && consumed! >= equalSpeedRatio * produced!;
 }
 
-/** Records per second: the average without the largest sample, which may be a single burst. A lasting rise counts at once. */
+/**
+ * Returns the produce rate in records per second: the average without the largest sample, which may be a single burst. A rise in both of
+ * the last two samples counts at once.
+ */
 function inputOf({ inputs }: PartitionFacts): number {
   if (inputs.length < 2) return inputs[0] ?? 0;
   const [previous, last] = inputs.slice(-2);
@@ -123,7 +133,10 @@ export function hasJustCommitted({ commits, waitingMs }: PartitionFacts): boolea
   return commits.length > 0 && waitingMs >= 0 && waitingMs < minStallMs - sampleIntervalMs;
 }
 
-/** Whether the owner is working through a backlog here. Records newer than the previous sample do not count: they may be in flight. */
+/**
+ * Whether the partition's owner is working through a backlog in it. Ignores records newer than the previous sample, because they may be in
+ * flight.
+ */
 function keepsOwnerBusy(facts: PartitionFacts): boolean {
   return hasJustCommitted(facts) && facts.ends.some(({ offset, ageMs }) => ageMs > 0 && offset > facts.offset);
 }

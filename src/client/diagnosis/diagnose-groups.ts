@@ -18,7 +18,7 @@ const defaultSamples = 30;
 const groupsPerRequest = 100;
 
 export interface Diagnosis extends Verdict {
-  /** Undefined in Apache Kafka, and in the first seconds of a group. */
+  /** Undefined in Apache Kafka, and in the first seconds after a group is created. */
   readonly history: GroupHistory | undefined;
 }
 

@@ -3,7 +3,7 @@ import { hasWaitingRecords, type Lag } from '../groups/lag.ts';
 import type { DescribedTransaction } from '../transactions/describe-transactions.ts';
 import type { OpenTransaction } from '../transactions/open-transactions.ts';
 
-/** The causes of lag. What the cluster knows for certain comes before what it infers. */
+/** The causes of lag. Causes that the cluster knows for certain come before inferred causes. */
 export const causeNames = [
   'offline-partition',
   'retention',
@@ -45,7 +45,9 @@ export interface LagCause {
 
 /** Whether a group is behind, and why. */
 export interface Verdict {
-  /** Records have waited for too long, cannot be read, or are being lost. Each list of groups that are behind uses only this. */
+  /**
+   * True if records have waited for too long, cannot be read, or are being lost. All lists of groups that are behind use only this flag.
+   */
   readonly isBehind: boolean;
   /** Problems first. Never empty if the group is behind. A cause can appear before the group is behind. */
   readonly causes: LagCause[];
@@ -68,7 +70,7 @@ export interface GroupToDiagnose {
   readonly offsets: readonly GroupPosition[];
 }
 
-/** All that the rules in `rules.ts` use. A fact is missing if the cluster does not have it, or if the client may not read it. */
+/** The input of the rules in `rules.ts`. A fact is missing if the cluster does not have it, or if the client may not read it. */
 export interface GroupFacts extends GroupToDiagnose {
   /** Milliseconds since 1970. */
   readonly now: number;
@@ -76,13 +78,13 @@ export interface GroupFacts extends GroupToDiagnose {
   /** The replicas of a partition that has no leader. */
   offlineReplicasOf(position: GroupPosition): readonly number[] | undefined;
   retentionOf(position: GroupPosition): Retention | undefined;
-  /** Whether transactions have written to a partition whose start has passed the group. */
+  /** Whether transactions have written to the partition. Only for partitions whose log start offset has passed the group's offset. */
   hasTransactions(position: GroupPosition): boolean;
   /** The oldest open transaction. */
   transactionOf(position: GroupPosition): BlockingTransaction | undefined;
 }
 
-/** The limits of a partition whose cleanup.policy deletes records. A negative limit is none. */
+/** The retention limits of a partition whose cleanup.policy deletes records. A negative value means no limit. */
 export interface Retention {
   readonly retentionMs: number;
   readonly retentionBytes: number;
@@ -99,7 +101,7 @@ export function isBlocked(position: GroupPosition): boolean {
   return position.waitsForTransaction && (position.currentOffset === null || hasWaitingRecords(position));
 }
 
-/** Whether offsets that the group has not committed are gone. */
+/** Whether the log start offset has passed the group's committed offset. */
 export function isOvertaken({ currentOffset, logStartOffset }: GroupPosition): boolean {
   return currentOffset !== null && currentOffset < (logStartOffset ?? 0n);
 }

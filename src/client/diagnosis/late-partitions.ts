@@ -1,4 +1,4 @@
-/** Decides whether a group is behind. Only the time that its records have waited counts, never whether a rule can explain it. */
+/** Decides whether a group is behind. This depends only on how long its records have waited, not on whether a rule finds a cause. */
 import { awayAfterMs, type PartitionFacts, sampleIntervalMs, slowestUsualCommitMs } from '#protocol/extensions/group-history.ts';
 import { hasWaitingRecords } from '../groups/lag.ts';
 import { nameOf, type TopicPartition } from '../metadata.ts';
@@ -23,7 +23,8 @@ export function findLatePartitions({ offsets, history, members }: GroupFacts): L
   const afterCommit = offsets.filter(hasWaitingRecords).map((position) => {
     const { topic, partition, currentOffset, lag, lagMs } = position;
     const facts = known.get(nameOf(position));
-    // Members get one interval to show that they keep up with records whose timestamps are old.
+    // Ignore the record's age during the first sample interval, because the members may be keeping up with records that have old
+    // timestamps.
     const isNew = members !== 0 && history !== undefined && (facts?.inputs.length ?? 0) === 0;
     const ageMs = isNew ? null : lagMs;
     const waitedMs = facts === undefined ? (ageMs ?? 0) : waitOf(firstUnreadOf(position, facts), ageMs, facts, sampleAgeMs);
@@ -31,7 +32,7 @@ export function findLatePartitions({ offsets, history, members }: GroupFacts): L
   });
   const withoutCommit = partitions.flatMap((facts) => {
     const { topic, partition, offset, endOffset, emptyUpTo } = facts;
-    // Without a commit, no record waits for a consumer that has gone for good.
+    // In a partition without a commit, records count as waiting only while a consumer is present or keeps restarting.
     const isExpected = members !== 0 || facts.owner?.isPresent || facts.restarts > 1;
     if (facts.isCommitted || committed.has(nameOf(facts)) || offset < 0n || endOffset < 0n || !isExpected) return [];
     return [{ topic, partition, offset, unread: endOffset - offset, waitedMs: waitOf(emptyUpTo, null, facts, sampleAgeMs), facts }];
@@ -41,14 +42,20 @@ export function findLatePartitions({ offsets, history, members }: GroupFacts): L
     .sort((a, b) => b.waitedMs - a.waitedMs);
 }
 
-/** Skips markers. In a share group, it also skips as many records as are complete, because one long job holds back the start offset. */
+/**
+ * Returns the first unread offset, after any transaction markers. In a share group, also skips one offset per completed record, because one
+ * long job holds back the start offset.
+ */
 function firstUnreadOf({ currentOffset, firstUnreadOffset, logEndOffset, lag }: GroupPosition, facts: PartitionFacts): bigint {
   const afterMarkers = firstUnreadOffset ?? (facts.offset === currentOffset ? facts.emptyUpTo : 0n);
   const afterComplete = logEndOffset! - lag!;
   return afterMarkers > afterComplete ? afterMarkers : afterComplete;
 }
 
-/** Producers choose timestamps. So the age of a record counts only if it fits the two samples between which the record has arrived. */
+/**
+ * Estimates how long a record has waited. Producers choose timestamps, so the timestamp counts only if it fits the two samples between
+ * which the record arrived.
+ */
 function waitOf(offset: bigint, timestampAgeMs: number | null, facts: PartitionFacts, sampleAgeMs: number): number {
   const firstWithRecord = facts.ends.find((end) => end.offset > offset);
   const lastWithout = facts.ends.findLast((end) => end.offset <= offset);
@@ -58,7 +65,10 @@ function waitOf(offset: bigint, timestampAgeMs: number | null, facts: PartitionF
   return timestampAgeMs !== null && timestampAgeMs <= mostMs ? Math.max(leastMs, timestampAgeMs) : leastMs;
 }
 
-/** Whether the consumer has lately caught up with a late commit, or fetches on before its first known commit. */
+/**
+ * Whether the consumer may just commit rarely: it recently caught up with one late commit, or it is fetching ahead and has no known commit
+ * yet.
+ */
 function mayCommitRarely({ commits, fetch, offset }: PartitionFacts): boolean {
   if (commits.length === 0) return fetch !== null && fetch.ageMs < awayAfterMs && fetch.offset > offset;
   return commits.some(({ busyMs, consumed, lag }) => busyMs > behindAfterMs - sampleIntervalMs / 2 && lag < consumed);

@@ -97,7 +97,7 @@ test('a group without commits is behind when its rebalance has waited for 30 s',
   expect(verdicts.map(({ isBehind }) => isBehind)).toEqual([false, true]);
 });
 
-test('an old timestamp alone is no reason to delete a group', () => {
+test('an old record timestamp alone does not trigger the advice to delete a group', () => {
   const adviceAfter = (ms: number) =>
     judge({ members: 0, position: { lagMs: 86_400_000 }, history: { partitions: reading(ms) } }).causes[0]!.nextStep;
 

@@ -17,11 +17,13 @@ import { behindAfterMs, findLatePartitions, type LatePartition } from './late-pa
 /** A group is about to lose records when it has used this share of the retention. */
 const retentionShare = 0.8;
 const minRebalances = 4;
-/** A rolling restart takes two rebalances for each member. So a group that keeps up needs more of them. */
+/**
+ * Minimum number of rebalances to report for a group that keeps up. It is high, because a rolling restart takes two rebalances per member.
+ */
 const minHarmlessRebalances = 10;
-/** A group may be unused only if records have waited for longer than any reader takes between commits. */
+/** Minimum wait of the oldest record before a group counts as possibly unused. It is longer than any reader takes between commits. */
 const minUnusedMs = 60 * 60_000;
-/** A quota delays a fetch by seconds. A longer absence has a cause of its own. */
+/** Longest absence of a consumer that throttling can explain. A quota delays a fetch only by seconds. */
 const maxThrottledMs = 60_000;
 const maxNamedTopics = 5;
 
@@ -63,7 +65,7 @@ const rules: Record<LagCause['cause'], Rule> = {
 };
 
 const causesOfConsumers = causeNames.slice(causeNames.indexOf('never-committed'), causeNames.indexOf('unknown'));
-/** The causes that are only consequences of another one. */
+/** For each cause, the causes that are only its consequences. */
 const explainedBy: Partial<Record<LagCause['cause'], readonly LagCause['cause'][]>> = {
   'blocked-rebalance': causesOfConsumers,
   stuck: ['rebalancing', 'no-members'],
@@ -77,11 +79,11 @@ const explainedBy: Partial<Record<LagCause['cause'], readonly LagCause['cause'][
 export function judgeGroup(facts: GroupFacts): Verdict {
   const late = findLatePartitions(facts);
   const causes = findCauses(facts, late);
-  // No wait can be measured for records that are unreadable or gone.
+  // Unreadable or deleted records also make a group behind, although their wait cannot be measured.
   const hasUnreachableRecords = causes.some(
     ({ cause, level }) => level === 'problem' && (cause === 'offline-partition' || cause === 'retention'),
   );
-  // Without commits and assignments, the partitions of a group are unknown, but none of them is read.
+  // A group stuck in a rebalance without commits and assignments is behind too: its partitions are unknown, but it reads none of them.
   const cannotStart = facts.offsets.length === 0 && awaitedMembersOf(facts, behindAfterMs).length > 0;
   return { isBehind: late.length > 0 || hasUnreachableRecords || cannotStart, causes };
 }
@@ -120,7 +122,7 @@ function findCauses(facts: GroupFacts, allLate: readonly LatePartition[]): LagCa
 
 function explains(found: LagCause, cause: LagCause['cause']): boolean {
   if (cause !== 'unknown') return explainedBy[found.cause]?.includes(cause) ?? false;
-  // Retention is a consequence of lag, and an idle partition without an owner causes none.
+  // These two findings explain no lag: retention is a consequence of lag, and an idle partition without an owner causes no lag.
   return found.cause !== 'retention' && !(found.cause === 'unassigned' && found.level === 'note');
 }
 
@@ -152,7 +154,10 @@ function findDeletedRecords(group: Situation): Finding | undefined {
   };
 }
 
-/** The start of a log also passes a group that has read everything, if only markers and aborted records follow its offset. */
+/**
+ * Decides whether a group has lost records. The log start can also pass a group that has read everything, if only markers and aborted
+ * records follow its offset.
+ */
 function lossIn(group: Situation, position: GroupPosition): 'sure' | 'possible' | 'none' {
   const facts = group.factsOf(position);
   const seen = facts?.offset === position.currentOffset ? facts : undefined;
@@ -187,7 +192,10 @@ function findExpiringRecords(facts: Situation): Finding | undefined {
   return undefined;
 }
 
-/** Whether the group has just read more than all that waits. A record can have an old timestamp although it has just arrived. */
+/**
+ * Whether the group has recently consumed at least as many records as are waiting. Age alone misleads, because a new record can have an old
+ * timestamp.
+ */
 function keepsUp({ factsOf }: Situation, position: GroupPosition): boolean {
   const facts = factsOf(position);
   if (facts === undefined || position.waitsForTransaction || (facts.waitingMs >= 0 && !hasJustCommitted(facts))) return false;
@@ -202,7 +210,7 @@ function findOpenTransaction(facts: GroupFacts): Finding | undefined {
   const ongoing =
     described?.state === 'Ongoing' && described.startedAt !== null ? { ...described, startedAt: described.startedAt } : undefined;
   const ageMs = ongoing === undefined ? first.lagMs : Math.max(0, facts.now - ongoing.startedAt);
-  // The consumers of a transactional producer wait for a short transaction most of the time.
+  // Ignore a young transaction, because the consumers of a transactional producer wait for one most of the time.
   if (ageMs !== null && ageMs < normalLagMs) return undefined;
   const name = described
     ? `Transaction ${JSON.stringify(described.transactionalId)}`
@@ -217,7 +225,7 @@ function findOpenTransaction(facts: GroupFacts): Finding | undefined {
   };
 }
 
-/** The rebalance may have ended since the last sample. */
+/** Returns the members that a rebalance waits for. Checks the current state, because the rebalance may have ended since the last sample. */
 function awaitedMembersOf({ state, members, history }: GroupFacts, minWaitedMs: number) {
   return state === 'Stable' || members === 0 ? [] : (history?.awaitedMembers.filter(({ waitedMs }) => waitedMs >= minWaitedMs) ?? []);
 }
@@ -257,7 +265,10 @@ function findUnassignedPartitions(group: Situation): Finding | undefined {
   };
 }
 
-/** One sample is not enough, because a cooperative rebalance has two rounds. */
+/**
+ * Returns the subscribed partitions that stayed unassigned for more than one sample. One sample is not enough, because a cooperative
+ * rebalance has two rounds.
+ */
 function unassignedPartitionsOf({ members, history }: Situation): PartitionFacts[] {
   return members === 0 ? [] : (history?.partitions.filter(({ unassignedMs, isSubscribed }) => unassignedMs > 0 && isSubscribed) ?? []);
 }
@@ -283,7 +294,7 @@ function findRebalances({ history, late }: Situation): Finding | undefined {
   const isBehind = late.length > 0;
   if (ages.length < minRebalances) return undefined;
   const [oldestMs, newestMs] = [ages[0]!, ages.at(-1)!];
-  // A start and a later failover are only two occasions, however many rebalances each takes.
+  // Require rebalances that are spread over time. A start and a later failover are no pattern, however many rebalances each takes.
   const isPattern = ages.slice(1).every((ageMs, index) => ages[index]! - ageMs <= (2 / 3) * (oldestMs - newestMs));
   if (ages.length < minHarmlessRebalances && !(isBehind && isPattern)) return undefined;
   const recentGapMs = (ages.at(-minRebalances)! - newestMs) / (minRebalances - 1);
@@ -299,7 +310,7 @@ function findRebalances({ history, late }: Situation): Finding | undefined {
 
 function findNoMembers({ type, members, history, waiting, states, factsOf }: Situation): Finding | undefined {
   const [oldest] = waiting;
-  // A consumer that hangs is removed from its group, but it does not need to be started.
+  // Do not advise starting a consumer if one is still present: a hung consumer is also removed from its group.
   const isHeld =
     states.some(({ facts }) => facts.owner?.isPresent) || waiting.map(factsOf).some((facts) => facts?.owner?.isPresent && isAway(facts));
   if (members !== 0 || oldest === undefined || history?.readsWithoutMembers || isHeld) return undefined;
@@ -341,7 +352,10 @@ function perPartition(describe: (state: PartitionState, count: number) => Findin
   };
 }
 
-/** The only cause that advises to skip records, because only restarts show that the consumers cannot get past them. */
+/**
+ * Describes consumers that restart at the same offset. Only this cause advises skipping records, because only restarts show that the
+ * consumers cannot get past them.
+ */
 function describeRestarts({ facts, unread }: PartitionState, partitions: number): Finding {
   const where = partitions === 1 ? 'at or after this offset' : 'in any of these partitions';
   return {

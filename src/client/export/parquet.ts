@@ -4,7 +4,9 @@ import type { RowEncoder, StructCell } from './cells.ts';
 
 type SchemaElement = ParquetWriter['schema'][number];
 
-/** The writer keeps the smallest and the largest value of each row group until the end, so only small values get statistics. */
+/**
+ * Types without statistics, because their values can be large. The writer keeps the minimum and maximum of each row group until the end.
+ */
 const kindsWithoutStatistics: readonly ValueType['kind'][] = ['string', 'bytes', 'json', 'list', 'map', 'struct'];
 
 /** Writes each group of rows as one row group. */

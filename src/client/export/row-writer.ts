@@ -3,7 +3,7 @@ import type { RowEncoder, StructCell } from './cells.ts';
 import { createEncoder, type ExportFormat } from './formats.ts';
 import { type ExportedRecord, type PartTypes, Table } from './table.ts';
 
-/** The schemas of the first records, up to this size, are part of the columns. */
+/** Size of the initial sample of records whose schemas contribute to the columns. */
 const sampleBytes = 4 * 1024 * 1024;
 /** Estimated memory of a row: for each of its columns and headers, and for each character of JSON that becomes objects. */
 const bytesPerCell = 32;

@@ -140,7 +140,9 @@ class PartColumn {
     }
   }
 
-  /** JSON does not show all types. With the columns of another schema, a string could be mistaken for base64. */
+  /**
+   * Whether the merged column type covers `type`. JSON does not show all types, so a string of another schema could be mistaken for base64.
+   */
   #covers(type: ValueType | undefined): boolean {
     const merged = this.#merged;
     if (type === undefined || merged === undefined) return false;
@@ -148,12 +150,12 @@ class PartColumn {
   }
 }
 
-/** Small binary integers are valid UTF-8 too, but text has no zero bytes. */
+/** Returns the bytes as text, or null if they are binary. Zero bytes mean binary, because small binary integers are valid UTF-8 too. */
 function toText(content: Buffer | null): string | null {
   return content !== null && isUtf8(content) && !content.includes(0) ? content.toString() : null;
 }
 
-/** A row outlives its Fetch response, whose memory it must not keep. */
+/** Copies the bytes, so that a row does not keep its whole Fetch response in memory. */
 function copyOf(content: Buffer | null): Buffer | null {
   return content && Buffer.from(content);
 }

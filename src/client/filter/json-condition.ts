@@ -135,7 +135,7 @@ function createComparison(operand: string, number: number | bigint | undefined):
   const hasZone = zonePattern.test(operand);
   return (value) => {
     if (typeof value !== 'string') return Number.NaN;
-    // An operand without a zone means the time as the record shows it.
+    // If the operand has no time zone, compare it with the record's time as written, ignoring the record's zone.
     const other = time === undefined ? undefined : parseTime(hasZone ? value : value.replace(zonePattern, ''));
     return other === undefined ? orderOf(value, operand) : orderOf(other, time!);
   };

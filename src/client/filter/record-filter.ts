@@ -16,7 +16,7 @@ export interface FilterQuery {
   readonly where?: readonly string[];
 }
 
-/** Text in the bytes of each record that matches a filter. All other records can be skipped without decoding them. */
+/** Text that the bytes of every matching record contain. Records without this text can be skipped without decoding. */
 export interface RequiredText {
   readonly pattern: TextPattern;
   /** JSON may contain the text with escape sequences such as `\u00f6`. All of them start with this text. Undefined for exact bytes. */

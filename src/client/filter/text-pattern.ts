@@ -3,7 +3,7 @@ import { KafkaError } from '#protocol/records/index.ts';
 /** Maximum length of a pattern. A longer one would be slow to find in text that repeats parts of it. */
 export const maxPatternBytes = 250;
 const chunkBytes = 64 * 1024;
-/** The next match is often near the previous one, so that it is not worth preparing a whole chunk. */
+/** Size of the first chunk after a match. It is small, because the next match is often near the previous one. */
 const bytesAfterMatch = 1024;
 
 /** The part of the text that is being searched, in lower case. It is shared, because a search does not pause. */

@@ -56,7 +56,7 @@ test('lag is null for a partition without a committed offset', async () => {
   expect(await lagOf(cluster, at(null))).toMatchObject([{ topic: 'orders', partition: 0, logEndOffset: 1n, lag: null, lagMs: null }]);
 });
 
-test('a group without a committed offset waits for a transaction only if the partition starts with it', async () => {
+test('a group without a committed offset waits for a transaction only if the partition starts with that transaction', async () => {
   const cluster = createCluster();
   const [log] = cluster.addTopic('orders', 1);
   expect(await lagOf(cluster, at(null))).toMatchObject([{ waitsForTransaction: false }]);

@@ -9,8 +9,8 @@ export interface Lag extends TopicPartition {
   /** High watermark of the partition, which Kafka's tools show as LOG-END-OFFSET. */
   readonly logEndOffset: bigint | null;
   /**
-   * Number of offsets between the committed offset and the log end offset, but 0 if none of them has a record to read. So records wait
-   * exactly if it is positive. Null without a committed offset.
+   * Number of offsets between the committed offset and the log end offset, but 0 if none of them has a record to read. So the lag is
+   * positive if and only if records are waiting. Null without a committed offset.
    */
   readonly lag: bigint | null;
   /**
@@ -18,7 +18,9 @@ export interface Lag extends TopicPartition {
    * do not count, but records that wait behind an open transaction do.
    */
   readonly lagMs: number | null;
-  /** The first committed record that the group has not read, or else the offset up to which there is none. */
+  /**
+   * Offset of the first committed record that the group has not read. If there is no such record, the end of the range that was checked.
+   */
   readonly firstUnreadOffset: bigint | null;
   readonly logStartOffset: bigint | null;
   /** The first offset of the oldest open transaction, or the log end offset. */
@@ -146,7 +148,8 @@ async function fetchLogEndOffsets(cluster: Cluster, places: readonly TopicPartit
     for (const [at, result] of results.entries()) if ('value' in result) offsets[wanted[at]!] = result.value.offset;
     return (index: number) => offsets[index] ?? null;
   };
-  // In this order, a record that arrives between the requests cannot look like an open transaction.
+  // Request the log end offset before the last stable offset. Otherwise, a record that arrives in between would look like an open
+  // transaction.
   const [logEnd, start] = await Promise.all([find(latestTimestamp), find(earliestTimestamp)]);
   const stableEnd = await find(latestTimestamp, 'read_committed', (index) => logEnd(index) !== null);
   return clock.scheduler.map(indexOfPlace, (index) => {

@@ -101,7 +101,7 @@ test('an offset reset for a topic or partition that does not exist fails, and th
   });
 });
 
-test('a topic that the scope repeats is expanded only once', async () => {
+test('a topic that appears several times in the scope is expanded only once', async () => {
   cluster.addTopic('large', 1_000);
   const pause = vi.spyOn(cluster.clock.scheduler, 'pause');
   const scope = Array.from({ length: 1_000 }, () => ({ topic: 'large', partitions: 'all' as const }));

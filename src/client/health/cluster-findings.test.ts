@@ -65,7 +65,7 @@ test('doctor reports each problem of an unhealthy cluster once, with advice', ()
   expect(find(unhealthy).every(({ level, advice }) => level === 'ok' || advice !== undefined)).toBe(true);
 });
 
-test('without a controller, doctor names the silent brokers, and calls the partitions unknown', () => {
+test('without a controller, doctor names the brokers that do not respond, and reports the partitions as unknown', () => {
   const brokers = [broker(1), broker(2, { reason: 'refused' })];
 
   expect(format({ brokers, controller: -1, voters: undefined, partitions: troubledPartitions(), replicationFactors: new Map() })).toEqual([
@@ -82,7 +82,7 @@ test.each([
     { reason: 'connecting to kafka-2:9092: the certificate has expired', isSecurityError: true },
     'cannot connect to kafka-2:9092: the certificate has expired',
   ],
-])('doctor says why only this machine cannot reach a broker: %j', (failure, expected) => {
+])('doctor explains why a broker is unreachable from this machine only: %j', (failure, expected) => {
   expect(format({ brokers: [broker(2, failure)] })[0]).toBe(`fail Broker 2: ${expected}`);
 });
 
@@ -100,7 +100,7 @@ test('doctor notes partitions with 1 replica in a cluster of 3 brokers', () => {
   );
 });
 
-test('doctor notes an observer next to one voter, unless that voter is only a controller', () => {
+test('doctor notes an observer in a cluster with one voter, unless that voter is a dedicated controller', () => {
   const cluster = { brokers: [broker(1), broker(2)], voters: voters.slice(0, 1), observers: [2] };
 
   expect(format(cluster).join()).toContain('note Observers');
@@ -125,7 +125,7 @@ test('doctor reports an open goal, and warns with the fix if it is blocked', () 
   expect(find({ goals: { ...goals, obstacles } }).at(-1)).toMatchObject({ level: 'warn', advice: 'Start broker 2.' });
 });
 
-test.each([false, true])('doctor advises the commands for goals unless the brokers lack them: %s', (lacksGoals) => {
+test.each([false, true])('doctor suggests goal commands only if the brokers support them (lacksGoals: %s)', (lacksGoals) => {
   const findings = find({
     lacksGoals,
     brokers: [broker(1), broker(2), broker(3), broker(4, { isFenced: true })],

@@ -7,7 +7,7 @@ export interface Finding {
   readonly what: string;
   /** A `note` is no problem. It describes a choice that has a risk, or something that needs no action yet. */
   readonly level: 'ok' | 'note' | 'warn' | 'fail';
-  /** Set for a problem of the verdict on health. */
+  /** Set if the finding comes from a problem in the health verdict. */
   readonly kind?: Problem['kind'] | undefined;
   readonly seen: string;
   /** How to fix the problem. */

@@ -18,8 +18,8 @@ export interface GroupBehind {
 }
 
 /**
- * Finds the groups that are behind. After the one with the most lag, they are sorted by urgency.
- * @returns also the number of groups about which their coordinator gave no answer
+ * Finds the groups that are behind. The group with the most lag comes first, then the others by urgency.
+ * @returns also the number of groups whose coordinator did not respond
  */
 export async function findGroupsBehind(
   cluster: Cluster,
@@ -30,7 +30,7 @@ export async function findGroupsBehind(
     .filter(([, { isBehind }]) => isBehind)
     .sort(([, a], [, b]) => Number((b.lag ?? 0n) - (a.lag ?? 0n)))
     .map(([groupId, { causes }]) => ({ groupId, causes }));
-  // Groups without members are often just unused.
+  // Rank groups without members lower, because they are often just unused.
   const isMinor = ({ causes }: GroupBehind) => Number(causes[0]!.cause === 'no-members' || causes[0]!.level === 'note');
   const sorted = [...behind.slice(0, 1), ...behind.slice(1).sort((a, b) => isMinor(a) - isMinor(b))];
   return { behind: sorted, unanswered: groups.length - diagnosed.size };

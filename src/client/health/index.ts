@@ -1,4 +1,4 @@
-/** The findings of `doctor`: the verdict on health, and the checks that need a client or take too long for a broker. */
+/** The findings of `doctor`: the health verdict, and the checks that need a client or take too long for a broker. */
 import { formatDuration } from '#notation';
 import type { Address } from '#platform';
 import { readBackupStatus } from '../admin/backup.ts';
@@ -26,7 +26,7 @@ export interface BrokerProbes {
   readCertificateRemainingMs(broker: Address): Promise<number | undefined>;
 }
 
-/** Words the commands that the advice of a finding recommends. */
+/** Formats the commands that findings recommend. */
 interface Commands {
   readonly nextStepOf: Parameters<typeof groupFindings>[1];
   readonly abortCommandOf: Parameters<typeof transactionFindings>[1];
@@ -36,7 +36,7 @@ interface Commands {
 export async function checkHealth(cluster: Cluster, probes: BrokerProbes, commands: Commands): Promise<Finding[]> {
   const verdict = await requestHealth(cluster);
   const lacksController = verdict?.problems.some(({ kind }) => kind === 'no-controller') ?? false;
-  // These checks would wait for the controller, or for leaders that nobody replaces.
+  // Skip these checks without a controller, because they would wait for it, or for leader elections that cannot happen.
   const checks = lacksController
     ? []
     : [groupFindings(cluster, commands.nextStepOf), transactionFindings(cluster, commands.abortCommandOf), backupFindings(cluster)];
@@ -49,7 +49,8 @@ export async function checkHealth(cluster: Cluster, probes: BrokerProbes, comman
     ...peers,
     ...others.flat(),
   ];
-  // groupFindings applies the same rule to the groups that this user may describe, and lists all their causes.
+  // Omit the verdict's group problems. groupFindings applies the same rule to the groups that this user may describe, and lists all their
+  // causes.
   const { problems } = verdict ?? judgeFromOutside(inspected);
   return withVerdict(
     findings,

@@ -6,12 +6,12 @@ import type { VoterStatus } from './inspect-cluster.ts';
 
 const maxSinceCaughtUpMs = 5_000;
 
-/** Describes the size of the metadata quorum and its observers, and warns about each of `voters` that is silent or behind. */
+/** Describes the size of the metadata quorum and its observers. Warns about each voter in `voters` that has stopped fetching or lags. */
 export function quorumFindings(size: number, voters: readonly VoterStatus[], observers: readonly number[], lacksGoals: boolean): Finding[] {
   const findings = [sizeFinding(size, lacksGoals), ...voters.flatMap(voterFindings)];
   if (observers.length === 0) return findings;
   const seen = `${formatBrokerIds(observers)} ${observers.length === 1 ? 'follows' : 'follow'} the metadata log without a vote`;
-  // Observers are normal in a large cluster. Next to one voter or an even number of voters, one of them should vote.
+  // Observers are normal in a large cluster. With only one voter or an even number of voters, an observer should become a voter.
   const isNormal = size > 2 && size % 2 === 1;
   return [
     ...findings,

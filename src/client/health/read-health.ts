@@ -5,7 +5,7 @@ import { maxSinceFetchMs } from '../admin/quorum.ts';
 import type { Cluster } from '../cluster.ts';
 import { type DirectoryStatus, type InspectedCluster, inspectCluster } from './inspect-cluster.ts';
 
-/** A volume is almost full if its free space is below both limits. Our brokers use the same ones. */
+/** A volume is almost full if its free space is below both limits. Our brokers use the same limits. */
 const lowSpaceShare = 0.15;
 const lowSpaceBytes = 4 * 1024 ** 3;
 
@@ -16,7 +16,10 @@ export interface Health {
   readonly problems: readonly Problem[];
 }
 
-/** Asks a broker for the verdict on health. Without our private APIs, as in Apache Kafka, it applies the same rules itself. */
+/**
+ * Asks a broker for the health verdict. If the broker lacks our private APIs, as in Apache Kafka, this function applies the same rules
+ * itself.
+ */
 export async function readHealth(cluster: Cluster): Promise<Health> {
   return (await requestHealth(cluster)) ?? judgeFromOutside(await inspectCluster(cluster));
 }
@@ -45,7 +48,7 @@ export async function requestHealth(cluster: Cluster): Promise<Health | undefine
   }
 }
 
-/** Judges what Kafka's APIs report. They say nothing about damage, backups and slow disks. */
+/** Computes the health verdict from Kafka's standard APIs. These report nothing about damage, backups and slow disks. */
 export function judgeFromOutside({
   brokers,
   controller,
@@ -62,7 +65,7 @@ export function judgeFromOutside({
   const ofCluster = judgeCluster({
     brokers: brokers.map(({ id, isFenced, reason }) => ({
       id,
-      // A controller would fence a broker that is down, so only this client cannot reach it.
+      // Count an unreachable broker as silent only without a controller. A controller would have fenced it if it were down.
       state: isFenced ? 'fenced' : reason !== undefined && lacksController ? 'silent' : 'running',
       isCordoned: directories.some(({ broker, isCordoned }) => broker === id && isCordoned),
       hasSlowDisk: false,

@@ -122,7 +122,7 @@ describe('writes with an unknown outcome', () => {
     expect(ids).toBe(2);
   });
 
-  test('a write has an unknown outcome if the leader loses leadership after the append, and no new leader accepts the batch (KAFKA-13574)', async () => {
+  test('a write has an unknown outcome if the leader changes after the append and no new leader accepts it (KAFKA-13574)', async () => {
     leader.intercept = (sent) => responseWith('NOT_LEADER_OR_FOLLOWER', leader.sent.length > 1 ? -1n : leader.append(sent).baseOffset);
 
     expect(await write('perhaps')).toBe('unknown');

@@ -52,7 +52,7 @@ test('a batch whose response was lost is retried unchanged, so that all its user
   expect(leader.stored).toEqual(['alice', 'bob', 'carol']);
 });
 
-test('invalid records fail only their own write and its later ones, with the index in that write', async () => {
+test('invalid records fail only their write and later writes of its series, and the error has their index in that write', async () => {
   leader.intercept = ({ batch }) => {
     const recordErrors = [...new RecordBatch(batch).records()].flatMap(({ value }, batchIndex) =>
       String(value) === 'bad' ? [{ batchIndex, batchIndexErrorMessage: 'no schema id' }] : [],

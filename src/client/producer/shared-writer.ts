@@ -179,7 +179,7 @@ export class SharedWriter<Topic extends { readonly id: string }> {
         valid.push(write);
         continue;
       }
-      // Only the later writes of the series fail.
+      // Send the earlier writes of this series first, so that only its later writes fail.
       if (valid.some((earlier) => earlier.series === series)) await this.#write(partitionWrites, valid.splice(0));
       series.failure ??= new KafkaError(error.errorName, 'not written, because an earlier record for the partition is invalid');
       const relative = own.map(({ batchIndex, message }) => ({ batchIndex: batchIndex - start, message }));

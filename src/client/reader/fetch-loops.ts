@@ -29,7 +29,7 @@ export class FetchLoops<Position extends LogPosition> {
 
   add(positions: readonly Position[]): void {
     for (const position of positions) this.#positions.add(position);
-    // Callers add partitions one by one. Fetch them together.
+    // Start the loops in a microtask, so that partitions that are added one by one are fetched together.
     queueMicrotask(() => this.#startLoops());
   }
 
@@ -71,7 +71,7 @@ export class FetchLoops<Position extends LogPosition> {
     const { cluster, settings, handle, failed } = this.#options;
     const isWanted = (position: Position) => this.#positions.has(position) && !settings.signal.aborted;
     try {
-      // A read may move a position. It gets copies, so that a position that was removed in the meantime stays unchanged.
+      // Read with copies of the positions, because a read may move them. A position that was removed in the meantime must stay unchanged.
       const copies = positions.map((position) => ({ ...(position as LogPosition), position }));
       const outcomes = new Map<Position, ReadOutcome>();
       for (const [{ position, offset, leaderEpoch }, outcome] of await readPartitions(cluster, copies, settings))

@@ -5,7 +5,7 @@ interface PartitionEnd extends BoundedPartition {
   /** Offset from which the records were read. */
   from: bigint;
   records: ReadTimestamp[];
-  /** How many of them are among the newest of all partitions. */
+  /** How many of these records are among the newest records of all partitions. */
   selected: number;
 }
 

@@ -115,7 +115,7 @@ describe('fetch loops', () => {
     await expect.poll(() => positions[0]!.offset).toBe(3n);
   });
 
-  test('the new leader of a partition is not asked while the response of the old one is processed', async () => {
+  test("a partition is not fetched from its new leader while the old leader's response is being processed", async () => {
     const processing = Promise.withResolvers<void>();
     const positions = [positionIn(0), positionIn(1)];
     follow(positions, ({ partition }) => partition === 0 && processing.promise);

@@ -24,7 +24,7 @@ export interface PartitionPosition {
   leaderEpoch: number;
 }
 
-/** A position with its topic. The id keeps the reader from continuing in a new topic with the same name. */
+/** A position with its topic. The topic id prevents the reader from continuing in a recreated topic with the same name. */
 export interface LogPosition extends PartitionPosition, TopicPartition {
   readonly topicId: string;
 }
@@ -38,7 +38,7 @@ export interface ReadSettings {
   readonly partitionBytes?: number;
   /** How long a leader waits for new records (fetch.max.wait.ms). Default: 0. */
   readonly maxWaitMs?: number;
-  /** Name of the connection. A fetch that waits needs its own, so that it does not delay other requests. */
+  /** Name of the connection. A fetch that waits for records needs its own connection, so that it does not delay other requests. */
   readonly channel?: string;
   /** How long a response may take after `maxWaitMs`. Default: 5 s. */
   readonly timeoutMs?: number;
@@ -85,8 +85,9 @@ export type ReadOutcome =
   | { readonly type: 'failure'; readonly error: KafkaError };
 
 /**
- * Reads the next batches of partitions, with one Fetch request for each leader and without retries. All readers of the client use it.
- * Moves a position past a gap, and corrects its leader epoch. The caller moves it past the batches that it has read.
+ * Reads the next batches of partitions, with one Fetch request for each leader and without retries. All readers of the client use this
+ * function. It moves a position past a gap, and corrects the position's leader epoch. The caller must move the position past the batches
+ * that it has read.
  * @throws TopicDeletedError; KafkaError or SecurityError if a retry cannot help; the reason of the signal
  */
 export async function readPartitions<Position extends LogPosition>(
@@ -173,7 +174,10 @@ async function readFromLeader(
   return Promise.all(positions.map((position, index) => interpret(cluster, position, responses[index]!, isEmpty, settings)));
 }
 
-/** Whether a response has nothing to report, because the leader is downloading tiered records. The leader has then waited for them. */
+/**
+ * Whether a response is empty because the leader is still downloading tiered records. In that case, the leader has already waited for the
+ * download.
+ */
 function awaitsOnlyBucket(responses: readonly FetchedPartition[]): boolean {
   const isQuiet = ({ records, errorCode, divergingEpoch }: FetchedPartition) =>
     !records?.length && errorCode === 'NONE' && divergingEpoch.endOffset < 0n;
@@ -202,8 +206,8 @@ async function fetchFrom(
       topicId,
       partitions: group.map((position) => ({
         partition: position.partition,
-        // The metadata may be older than the records that were already read. A former leader that does not know yet that it was replaced
-        // then returns an error. Otherwise, it would report that these records were truncated.
+        // Send the higher epoch, because the metadata may be older than the records already read. A stale leader then returns an error,
+        // instead of reporting these records as truncated.
         currentLeaderEpoch: Math.max(knownPartitionOf(cluster, position)!.leaderEpoch, position.leaderEpoch),
         fetchOffset: position.offset,
         lastFetchedEpoch: position.leaderEpoch,
@@ -221,7 +225,7 @@ async function fetchFrom(
     await waitUpTo(cluster.clock, maxWaitMs, response, signal);
     signal?.throwIfAborted();
   }
-  // A leader that hangs loses all its partitions, so it is enough to watch one of them.
+  // Watch only one partition for a new leader, because a hung broker loses the leadership of all its partitions.
   const link = createLeaderLink(cluster, { name: first.topic, id: first.topicId }, first.partition);
   const { errorCode, responses } = await awaitLeaderResponse(link, leadership, response, timeoutMs);
   if (errorCode !== 'NONE') throw new KafkaError(errorCode, `fetch from broker ${leader} failed: ${errorSentence(errorCode)}`);
@@ -269,7 +273,7 @@ function interpret(
   return { type: 'batches', fetched, isAtEnd: (offset) => isEmpty || offset >= end };
 }
 
-/** Explains OFFSET_OUT_OF_RANGE by asking the leader for both ends of the log, and moves the position to the nearer one. */
+/** Handles OFFSET_OUT_OF_RANGE: asks the leader for the log start and end offsets, and moves the position to the nearer one. */
 async function moveIntoRange(cluster: Cluster, position: LogPosition): Promise<ReadOutcome> {
   const { offset } = position;
   // A ListOffsets request can contain a partition only once.

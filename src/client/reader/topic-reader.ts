@@ -125,7 +125,7 @@ export class TopicReader {
 
   async #deliver(undelivered: readonly Undelivered[]): Promise<void> {
     for (const { partition, from, until, fetched } of undelivered) {
-      // The next fetch has started after these batches, so all parts must be decoded.
+      // Decode all parts of these batches, because the next fetch has already started after them.
       for (let offset = from; until === undefined || offset < until; ) {
         const batches = await decodeBatches(this.#options.cluster, fetched, offset, { end: until });
         if (batches.length === 0) break;

@@ -26,8 +26,8 @@ export interface Loss {
   /** Null if the replica is known to have the end of the log. */
   readonly tail: LostTail | null;
   /**
-   * Offsets that the replica has, but does not know to be committed. A later leader, whose log is unknown, may have committed other records
-   * at these offsets. Null if that is impossible.
+   * Offsets that the replica has, but that may be uncommitted. A later leader, whose log is unknown, may have committed other records at
+   * these offsets. Null if that is impossible.
    */
   readonly unconfirmed: OffsetRange | null;
 }
@@ -41,7 +41,7 @@ export interface Plan {
   readonly partition: OfflinePartition;
   /** The possible elections, best first: the highest leader epoch, then the longest log, then the least damage. */
   readonly candidates: readonly Election[];
-  /** Undefined if no replica is live, or not the one that the operator wants. */
+  /** Undefined if no replica is live, or if the replica that the operator requested is not live. */
   readonly election: Election | undefined;
 }
 
@@ -87,11 +87,11 @@ function findLoss(partition: OfflinePartition, leader: LiveReplica): Loss {
     evidence.push(found);
     startOffset = minOffset(startOffset, lostFrom);
   }
-  // A client can commit any offset, so a group counts only if no log shows the end.
+  // Use a group's offset as evidence only if no log shows the end, because a client can commit any offset.
   if (complete === undefined && furthestGroup !== null && furthestGroup.offset > leader.logEndOffset)
     evidence.push({ source: 'group', group: furthestGroup.group, endOffset: furthestGroup.offset });
 
-  // The last leader epoch has no leader, so records of the one before are from the last leader.
+  // The partition's current leader epoch has no leader, so records of the previous epoch come from the last leader.
   const followsLastLeader = hasCommittedRecords(leader) || lastEpochOf(leader) >= partition.leaderEpoch - 1;
   const confirmedEnd = maxOffset(leader.highWatermark, complete?.logEndOffset ?? 0n);
   const unconfirmed = followsLastLeader || confirmedEnd >= startOffset ? null : { startOffset: confirmedEnd, endOffset: startOffset };

@@ -55,12 +55,13 @@ export async function restorePartition(
     for (let request = nextRequest(batches, end); request.length > 0; request = nextRequest(batches, end)) {
       signal?.throwIfAborted();
       const { endOffset } = await sendRestoredRecords(target, Buffer.concat(request.map(({ buffer }) => buffer)));
-      // A higher offset is the result of a retry, or of a second process with the same restore.
+      // Accept a higher end offset than expected. It results from a retry, or from a second process that runs the same restore.
       if (endOffset <= end || request[0]!.baseOffset !== end) throw unexpectedEnd(target, endOffset);
       end = endOffset;
     }
   };
-  // `read` must see all open transactions, to end them. The offsets of its markers also depend on those that it has already ended.
+  // Start where `read` sees all open transactions, so that it can end them. The offsets of its markers also depend on the transactions that
+  // it has already ended.
   const isWithinMarkers = end > stored.endOffset && state.lastStableOffset < end;
   const startOffset = isWithinMarkers ? stored.startOffset : maxOffset(stored.startOffset, state.lastStableOffset);
   let doneBytes = Math.floor(stored.bytes * shareBelow(stored, startOffset));

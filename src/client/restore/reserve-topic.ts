@@ -9,7 +9,10 @@ import type { KnownTopic } from '../metadata.ts';
 import { withRetry } from '../retry.ts';
 import { sendRestoredRecords } from './partition-restore.ts';
 
-/** Keeps producers out of an existing topic until all leaders have confirmed that it is empty. Records under this id are not ours. */
+/**
+ * Temporary restore id that blocks producers until all leaders have confirmed that an existing topic is empty. Records found under this id
+ * do not come from the restore.
+ */
 const checkingId = 'checking';
 
 /** A restore cannot use a topic, and has not changed it. */
@@ -36,8 +39,8 @@ export function setRestoreId(cluster: Cluster, name: string, restoreId: string |
 }
 
 /**
- * Returns a topic that has only records of this restore, and that no producer can write to. Clients often create a deleted topic again
- * at once, so this also accepts an existing topic that has never had records. Such a topic keeps its replicas and its own settings.
+ * Reserves a topic for this restore: the topic has no other records, and no producer can write to it. Also accepts an existing topic that
+ * has never had records, because clients often recreate a deleted topic at once. Such a topic keeps its replicas and its own settings.
  * @throws TopicInUseError; KafkaError; NetworkError
  */
 export async function reserveTopic(cluster: Cluster, layout: TopicLayout, restoreId: string): Promise<KnownTopic> {

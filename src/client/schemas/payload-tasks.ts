@@ -1,4 +1,4 @@
-/** The work on one payload as plain data, so that it is the same in both threads. */
+/** Describes work on one payload as plain data, so that the main thread and the record thread run the same tasks. */
 import { type DecodedPart, isNestedDeeper, maxEmbeddedDepth } from '#notation';
 import { PayloadError, PayloadLimitError } from '#schemas/model/errors.ts';
 import type { ParsedSchema } from '#schemas/model/format.ts';
@@ -39,7 +39,7 @@ export function runPayloadTask(schema: PayloadSchema, task: PayloadTask): unknow
   }
 }
 
-/** Decodes a key or value. One that does not match its schema gets the reason instead. */
+/** Decodes a key or value. If it does not match its schema, the result contains the reason instead. */
 export function decodePart(schema: PayloadSchema, { id, payload }: NamedPayload): DecodedPart {
   try {
     const json = schema.decode(payload);

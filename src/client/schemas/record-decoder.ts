@@ -7,20 +7,20 @@ import { findPayload, type RecordPart, type SchemaId } from '#schemas/model/wire
 import type { PayloadRunner } from '../thread/payload-runner.ts';
 import { type FoundSchema, namesSchema, type RecordBytes, type RecordSchemas } from './decode-record.ts';
 
-/** How long a reader reuses its last schema without checking the cache and its rights again. */
+/** How long a reader reuses its last schema without checking the cache and its permissions again. */
 const reuseMs = 1_000;
 /** Limits for registry lookups. Binary data without a schema, such as int64 keys, can look like a new schema id in each record. */
 const missesPerSecond = 1;
 const missBurstSeconds = 50;
 /** How long a reader reuses the ids of a topic's own subject. These ids are looked up regardless of the limits. */
 const ownIdsTtlMs = 10_000;
-/** After the registry has failed, a reader asks only the cache for this time, so that each record does not wait for a timeout. */
+/** How long a reader uses only the cache after a registry failure, so that not every record waits for a timeout. */
 const failureTtlMs = 5_000;
 
 /** How a reader or writer of records gets schemas. */
 export interface SchemaAccess {
   readonly clock: Clock;
-  /** False if there is certainly no schema. Keeps topics without schemas from loading any code for them. */
+  /** False if there are certainly no schemas. Then no schema code is loaded. */
   hasRegistry(): boolean | Promise<boolean>;
   codecs(): Promise<SchemaCodecs>;
   /** The context of the schemas of a topic. @throws KafkaError, NetworkError */
@@ -92,7 +92,7 @@ export class RecordDecoder {
       state.last = { topic, id, found, until: clock.monotonic() + reuseMs };
       return found;
     };
-    // Until there is a registry, nothing asks for the context.
+    // Look up the topic's context only once a registry exists.
     const context = this.#codecs && this.#access.contextOf(topic);
     if (context instanceof Promise) return context.then(() => this.lookUp(topic, part, id));
     const cached = context === undefined ? undefined : this.#codecs!.cached(id, context);
@@ -112,7 +112,10 @@ export class RecordDecoder {
     return hasRegistry instanceof Promise ? hasRegistry.then(load) : load(hasRegistry);
   }
 
-  /** The ids of the subject `TOPIC-key` or `TOPIC-value`, for a topic with too many unknown ids to look up. None if the registry fails. */
+  /**
+   * Returns the schema ids of the subject `TOPIC-key` or `TOPIC-value`, or none if the registry fails. Used if a topic has too many unknown
+   * ids to look up one by one.
+   */
   findOwnIds(topic: string, part: RecordPart): ReadonlySet<SchemaId> | Promise<ReadonlySet<SchemaId>> {
     const subject = `${topic}-${part}`;
     const now = this.#access.clock.monotonic();
@@ -145,7 +148,7 @@ export class RecordDecoder {
       return found;
     } catch (error) {
       if (!(error instanceof RegistryError)) throw error;
-      // The details of an invalid schema are part of the schema, which the reader may not be allowed to see.
+      // Omit the error details, because they reveal parts of the schema, which the reader may not be allowed to see.
       if (error.status === 422) return { error: `Schema ${id} cannot be parsed.` };
       const found = { error: `The schema cannot be read. ${error.message}`, hasFailed: true } as const;
       this.#failure = { found, until: clock.monotonic() + failureTtlMs };

@@ -21,7 +21,7 @@ export interface SchemaChoice {
 
 export interface EncodingOptions extends Readonly<Record<RecordPart, SchemaChoice>> {
   readonly topic: string;
-  /** False encodes nothing. True requires a schema for the values, as a choice does. */
+  /** False disables encoding. True requires a schema for the values, as if the writer had chosen one. */
   readonly encode: boolean | undefined;
 }
 
@@ -69,7 +69,7 @@ export class RecordEncoder {
     return { key: this.#schemas.key !== undefined, value: this.#schemas.value !== undefined };
   }
 
-  /** Whether the writer has asked for a schema, instead of getting that of the topic by default. */
+  /** Whether the writer has explicitly asked for a schema, instead of getting the topic's schema by default. */
   isChosen(part: RecordPart): boolean {
     const { encode, [part]: choice } = this.#options;
     if (encode === false) return false;
@@ -110,7 +110,9 @@ export class RecordEncoder {
     return schema !== undefined && !this.isChosen(part);
   }
 
-  /** Confirms a mismatch with the current schema, because the cached latest version can be a second old. */
+  /**
+   * Encodes a key or value. After a mismatch, checks again with the current schema, because the cached latest version can be a second old.
+   */
   *#encodeWithOwnSchema(record: ParsedRecord, part: RecordPart, given: GivenJson): Task<ParsedRecord> {
     const { id, version, message } = this.#options[part];
     const access = this.#access;
@@ -143,7 +145,8 @@ export class RecordEncoder {
     const isRequired = !isEmptyChoice(choice) || (encode === true && part === 'value');
     const codec = await codecs?.findVersion(subject, version ?? 'latest', { isCurrent });
     if (codec !== undefined && (await this.#access.mayRead(codec, topic))) return checkContext(codec, topic, context);
-    // The subject can be an alias of one that the writer may not read. Plain JSON would then break the readers of the topic.
+    // Continue without a schema only if the subject is missing. It may be an alias of a subject that the writer cannot read, and plain JSON
+    // would then break the topic's readers.
     if (codec === undefined && !isRequired) return undefined;
     const missing = `${version === undefined ? 'Subject' : `Version ${version} of subject`} ${JSON.stringify(subject)}`;
     throw new RegistryError('SUBJECT_NOT_FOUND', `${missing} does not exist, or you may not read it.`);
@@ -170,7 +173,7 @@ function isEmptyChoice(choice: SchemaChoice): boolean {
   return Object.values(choice).every((each) => each === undefined);
 }
 
-/** Rejects a schema of another context, because its id would mean another schema to the readers of the topic. */
+/** Rejects a schema from another context, because the topic's readers would resolve its id to a different schema. */
 function checkContext(codec: Codec, topic: string, context: string): Codec {
   const [subject] = codec.subjects;
   if (splitSubject(subject!).context === context) return codec;
@@ -178,12 +181,12 @@ function checkContext(codec: Codec, topic: string, context: string): Codec {
   throw new RegistryError('INVALID_SUBJECT', `${problem}. Use a subject of that context, or set ${topicContextConfig} for the topic.`);
 }
 
-/** The message that a decoded record names, if another schema also has it. */
+/** Returns the Protobuf message name of a decoded record if this schema also defines that message; otherwise undefined. */
 function knownMessage({ schema }: Codec, name: SchemaName | undefined): string | undefined {
   return name?.message !== undefined && schema.recordNames.includes(name.message) ? name.message : undefined;
 }
 
-/** Text from a terminal or a URL is JSON if the schema accepts it as such, and otherwise a string without its quotes. */
+/** Encodes a key or value. Text from a terminal or a URL is first tried as JSON, and then as an unquoted string. */
 function* encodePayload(
   { payloads }: SchemaAccess,
   part: RecordPart,
@@ -209,7 +212,7 @@ function* encodePayload(
   throw new SchemaMismatch(part, codec, mismatch!);
 }
 
-/** Names the schema as it was found: an id in a prefix, and a GUID in a header. */
+/** Sets the encoded payload and its schema reference: a numeric id goes into a prefix, and a GUID into a header. */
 function withPayload(record: ParsedRecord, part: RecordPart, { id, schema }: Codec, payload: Buffer): ParsedRecord {
   const name = schemaIdHeaders[part];
   if (typeof id === 'number')

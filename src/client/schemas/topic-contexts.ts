@@ -6,11 +6,14 @@ import { withRetry } from '../retry.ts';
 
 const maxAgeMs = 5_000;
 
-/** The schema contexts of topics, for a process without the metadata log. Our brokers show them to whoever may describe the topic. */
+/**
+ * The schema contexts of topics, for a process without the metadata log. Our brokers return a context to any client that may describe the
+ * topic.
+ */
 export class TopicContexts {
   readonly #known = new BoundedMap<string, { readonly context: string; readonly until: number }>(1_000);
 
-  /** After a promise has resolved, the next call returns the context itself. @throws KafkaError, NetworkError */
+  /** Returns the context of a topic: directly if it is cached, otherwise as a promise. @throws KafkaError, NetworkError */
   of(cluster: Cluster, topic: string): string | Promise<string> {
     const known = this.#known.get(topic);
     return known !== undefined && cluster.clock.monotonic() < known.until ? known.context : this.#read(cluster, topic);

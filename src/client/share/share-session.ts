@@ -62,7 +62,7 @@ export class ShareSession {
   async end(): Promise<void> {
     if (this.epoch === 0) return;
     const request = { ...this.#member, shareSessionEpoch: -1, maxWaitMs: 0, minBytes: 1, maxRecords: 0, batchSize: 0 };
-    // After an error, the locks time out.
+    // Ignore errors, because the locks time out anyway.
     await this.#cluster.send(this.leader, shareFetch, { ...request, topics: [], forgottenTopicsData: [] }).catch(ignoreError);
   }
 }

@@ -22,7 +22,7 @@ const runnerOf = (user: string) => new SharingRunner(new SlowClock(), user, () =
 const integers = codecOf('JSON', { items: { type: 'integer' } });
 const list = (length: number, last = '1') => `[${'1,'.repeat(length - 1)}${last}]`;
 
-test('a small payload needs no thread, and a slow one gets the same result from it', async () => {
+test('a small payload is processed inline, and a slow payload gets the same result from the record thread', async () => {
   const runner = runnerOf('alice');
   const decode = (json: string) => runner.run(integers, { action: 'decode', payload: Buffer.from(json) });
 
@@ -42,7 +42,7 @@ test('a few bytes that stand for many values do not block the event loop', async
   await expect(decoded).resolves.toHaveLength(500_001);
 });
 
-test('users take turns, however many tasks one of them has', async () => {
+test('users take turns in the record thread, however many tasks one user has', async () => {
   const order: string[] = [];
   const validate = async (user: string) => {
     await runnerOf(user).run(integers, { action: 'validate', payload: Buffer.from(list(20_000)) });
@@ -69,7 +69,7 @@ test('long JSON is built in the thread, even if that takes no time', async () =>
   await expect(decoded).resolves.toHaveLength(200_001);
 });
 
-test('a valid payload whose JSON is too long is not called a mismatch', async () => {
+test('a valid payload whose JSON is too long is not reported as a schema mismatch', async () => {
   const payload = rowsOf('c0b802', 20_000);
 
   expect(await runnerOf('alice').run(longNames, { action: 'decodePart', id: 1, payload })).toEqual({

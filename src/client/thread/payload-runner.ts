@@ -10,12 +10,15 @@ import { toSentSchema } from './sent-schemas.ts';
 
 /** How long one payload may block the event loop. */
 const maxInlineMs = 4;
-/** Parsing JSON and copying text count as no work, so a larger input goes to the thread at once. */
+/**
+ * Maximum input size for the event loop. Larger inputs go to the thread at once, because the time limit does not cover parsing JSON and
+ * copying text.
+ */
 const maxInlineBytes = 32 * 1024;
-/** The validation of Avro and Protobuf skips text. */
+/** A higher input limit for the validation of Avro and Protobuf, which skips over text. */
 const maxSkippedBytes = 1024 * 1024;
 
-/** A parsed schema and its text. Protobuf without a schema has none. */
+/** A parsed schema and its text. For Protobuf without a schema, there is no text. */
 export interface RunnableSchema {
   readonly schema: PayloadSchema;
   readonly text: SchemaText | undefined;
@@ -38,7 +41,7 @@ export interface ResultMemory {
 /** For a process that serves nobody else, such as a command. */
 export const blockingRunner: PayloadRunner = { run: ({ schema }, task) => runPayloadTask(schema, task) as never };
 
-/** Works on the payloads of one user of a server. One that takes more than a few milliseconds starts again in the record thread. */
+/** Processes the payloads of one user of a server. A payload that takes more than a few milliseconds is restarted in the record thread. */
 export class SharingRunner implements PayloadRunner {
   readonly #clock: Clock;
   readonly #user: string;
@@ -72,7 +75,7 @@ export class SharingRunner implements PayloadRunner {
 
   async #runInThread({ text }: RunnableSchema, task: PayloadTask): Promise<unknown> {
     const create = () => {
-      // A message would contain all the memory that the payload is a part of.
+      // Copy the payload, because a message to the thread would include the payload's whole underlying buffer.
       const copy = 'payload' in task ? new Uint8Array(task.payload) : undefined;
       const work = copy === undefined ? task : { ...task, payload: copy as Buffer };
       return { task: { schema: text && toSentSchema(text), work }, transferred: copy === undefined ? [] : [copy.buffer] };

@@ -3,7 +3,9 @@ import { BackgroundThread, ignoreError, isThreadOutOfMemory, Semaphore } from '#
 import { KafkaError } from '#protocol';
 import type { ThreadMessage, ThreadOutcome, ThreadTasks } from './thread-tasks.ts';
 
-/** The input that one user may have waiting. A client that disconnects leaves its tasks behind, so connections do not limit that. */
+/**
+ * Maximum bytes of queued input per user. Connection limits do not bound this, because tasks stay queued after their client disconnects.
+ */
 const maxWaitingBytes = 128 * 1024 * 1024;
 const bytesOfEmptyTask = 16 * 1024;
 
@@ -30,7 +32,10 @@ export interface ThreadRequest<Kind extends keyof ThreadTasks> {
   create(): { readonly task: ThreadTasks[Kind]['task']; readonly transferred: readonly ArrayBuffer[] };
 }
 
-/** Runs a task after the earlier ones of its user, and at most one of each other user. @throws KafkaError THROTTLING_QUOTA_EXCEEDED, MESSAGE_TOO_LARGE */
+/**
+ * Runs a task in the record thread. The task waits for the earlier tasks of its user, and for at most one task of each other user. @throws
+ * KafkaError THROTTLING_QUOTA_EXCEEDED, MESSAGE_TOO_LARGE
+ */
 export async function runInRecordThread<Kind extends keyof ThreadTasks>(kind: Kind, request: ThreadRequest<Kind>) {
   const { user, create } = request;
   const bytes = bytesOfEmptyTask + request.bytes;

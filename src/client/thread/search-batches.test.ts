@@ -112,7 +112,7 @@ test('text is found at each position of a large value', () => {
   }
 });
 
-test('bytes that only look like a letter in another case are different', () => {
+test('a search ignores case only for ASCII letters, not for other bytes that differ in the same way', () => {
   // Between upper and lower case, a letter differs in one bit. The characters around the letters differ in the same bit.
   for (const [text, other] of ['@`', '[{', '^~', 'à\xc0', '09'].map((pair) => [...pair] as [string, string]))
     expect([text, other].map((value) => matches({ contains: [text] }, { value, key: '' }))).toEqual([true, false]);

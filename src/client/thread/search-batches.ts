@@ -84,7 +84,7 @@ function searchBatch(batch: RecordBatch, search: PreparedSearch, result: SearchR
   }
 }
 
-/** Looks for the text that the filter requires in the bytes of the whole batch, and decodes only the records that contain it. */
+/** Searches the raw bytes of the whole batch for the filter's required text, and decodes only the records that contain it. */
 function* findMatches(reader: RecordReader, { filter, decoder, offset, limit }: PreparedSearch, result: SearchResult): Steps<void> {
   const bytes = yield* reader.content.readAll();
   const start = reader.content.at;

@@ -1,4 +1,4 @@
-/** A parsed schema cannot move to another thread. So each task has its text, and the thread parses it once. */
+/** A parsed schema cannot be sent to another thread. So each task carries the schema's text, and the thread parses each text once. */
 import { getHeapStatistics } from 'node:v8';
 import { finishSteps } from '#platform/steps.ts';
 import type { ParsedSchema, SchemaText } from '#schemas/model/format.ts';
@@ -8,7 +8,7 @@ const maxParsedLength = Math.min(4_000_000, getHeapStatistics().heap_size_limit 
 
 export interface SentSchema {
   readonly text: SchemaText;
-  /** Identifies the text in this process. An id does not, because each registry and context has its own. */
+  /** Identifies the schema text in this process. A schema id would not, because each registry and context has its own ids. */
   readonly serial: number;
 }
 

@@ -42,7 +42,7 @@ async function search(task: BatchSearch): Promise<ThreadTasks['search']['outcome
 async function workOnPayload({ schema, work }: ThreadTasks['payload']['task']): Promise<ThreadTasks['payload']['outcome']> {
   const parsed = schema === undefined ? (await import('#schemas/formats.ts')).unknownSchema : await parseOnce(schema);
   try {
-    // A Buffer arrives as a plain array.
+    // Restore the Buffer, which arrives in this thread as a plain Uint8Array.
     const task = 'payload' in work ? { ...work, payload: Buffer.from(work.payload.buffer) } : work;
     return { result: runPayloadTask(parsed, task) };
   } catch (error) {

@@ -35,7 +35,7 @@ export async function planAbort(cluster: Cluster, transactionalId: string): Prom
  * @throws KafkaError as {@link planAbort} does; INVALID_TXN_STATE if the transaction has ended by itself in the meantime
  */
 export async function abortTransaction(cluster: Cluster, transactionalId: string): Promise<DescribedTransaction> {
-  // InitProducerId would create an id that does not exist, and would fence an idle producer.
+  // Check first, because InitProducerId would create a missing id, and would fence an idle producer.
   const described = await planAbort(cluster, transactionalId);
   const name = JSON.stringify(transactionalId);
   const errorCode = await withRetry(cluster, 'write', async () => {
@@ -44,7 +44,8 @@ export async function abortTransaction(cluster: Cluster, transactionalId: string
     if (errorCode === 'NONE' || errorCode === 'CONCURRENT_TRANSACTIONS') return errorCode;
     throw createRequestError(`transactional id ${transactionalId}`, errorCode);
   });
-  // The coordinator responds with CONCURRENT_TRANSACTIONS when it starts the abort, but also while it completes a commit.
+  // Check the state, because CONCURRENT_TRANSACTIONS can mean that the coordinator has started the abort, or that it is completing a
+  // commit.
   if (errorCode === 'NONE' || !abortStates.includes((await describeTransaction(cluster, transactionalId)).state))
     throw refusal(`the transaction of ${name} ended just before the abort, and may be committed. Its producer may be fenced`);
   await fence(cluster, described).catch((error: unknown) => {
@@ -76,8 +77,8 @@ export interface TransactionStart extends TopicPartition {
 }
 
 /**
- * The producer that must be fenced before its hanging transaction is aborted. Otherwise, it could start a transaction in the same
- * partition just before the marker, which would then abort a part of the new transaction.
+ * Returns the producer to fence before its hanging transaction is aborted. Otherwise, the producer could start a new transaction in the
+ * partition just before the marker, and the marker would abort part of it.
  */
 export function producerToFence({ described, producerEpoch }: AttributedTransaction): DescribedTransaction | undefined {
   return described !== undefined && described.producerEpoch <= producerEpoch ? described : undefined;
@@ -115,7 +116,7 @@ export async function planHangingAbort(
   return hanging;
 }
 
-/** True if an ACL hides some transactional ids from some user. A client cannot find out which ACLs apply to itself. */
+/** True if any ACL hides transactional ids from any user. A client cannot find out which ACLs apply to itself. */
 async function mayHideIds(cluster: Cluster): Promise<boolean> {
   const rules = (['describe', 'all'] as const).map((operation) => ({ operation, permission: 'deny' as const }));
   try {

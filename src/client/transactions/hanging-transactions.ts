@@ -1,7 +1,7 @@
 /**
- * A transaction hangs if it is open in a partition, but no coordinator runs it there. It never times out (KIP-664).
- * Kafka's tool suspects only transactions that have been idle for 15 minutes. This code needs no delay, because it reads the partition
- * before and after it asks the coordinators: a coordinator completes a transaction only after the partition has its marker.
+ * A transaction hangs if it is open in a partition, but no coordinator tracks it for that partition. It never times out (KIP-664). Kafka's
+ * tool suspects only transactions that have been idle for 15 minutes. This code needs no delay, because it reads the partition before and
+ * after it asks the coordinators. A coordinator completes a transaction only after the partition has its marker.
  */
 import { KafkaError } from '#protocol';
 import { describeTransactions } from '#protocol/apis/describe-transactions.ts';
@@ -59,7 +59,7 @@ export async function findHangingTransactions(cluster: Cluster, topic?: string):
  * @throws KafkaError if a transaction may belong to a coordinator that is down, or to a transactional id that the client may not describe
  */
 export async function keepHanging(cluster: Cluster, open: readonly OpenTransaction[]): Promise<AttributedTransaction[]> {
-  // Most transactions are running, which is cheaper to prove.
+  // First rule out the running transactions. They are the majority, and this check is cheaper.
   const suspects = await keepUncoordinated(cluster, open);
   if (suspects.length === 0) return [];
   await requireAccessToAllIds(cluster, suspects[0]!);
@@ -83,12 +83,12 @@ async function keepUncoordinated(cluster: Cluster, open: readonly OpenTransactio
 
 function willGetMarker({ described, ...place }: AttributedTransaction): boolean {
   if (described === undefined) return false;
-  // While a transaction ends, its list of partitions shrinks.
+  // Do not check the partitions of an ending transaction, because their list shrinks while it ends.
   if (endingStates.includes(described.state)) return true;
   return described.state === 'Ongoing' && described.partitions.some((each) => nameOf(each) === nameOf(place));
 }
 
-/** ListTransactions silently omits the transactional ids that the client may not describe. */
+/** Throws unless the client may describe all transactional ids, because ListTransactions silently omits the others. */
 async function requireAccessToAllIds(cluster: Cluster, suspect: OpenTransaction): Promise<void> {
   // Only an ACL for all ids matches this name. Each broker checks the access, even if it is not the coordinator.
   const { transactionStates } = await cluster.send('anyone', describeTransactions, { transactionalIds: ['*'] });
@@ -100,8 +100,8 @@ async function requireAccessToAllIds(cluster: Cluster, suspect: OpenTransaction)
 }
 
 /**
- * No broker lists the transactions of a partition of __transaction_state without a leader. So this function checks that each partition has
- * a leader that knows its role.
+ * Checks that each partition of __transaction_state has a leader that knows its role. No broker lists the transactions of a partition
+ * without a leader.
  * @returns a text that changes when a coordinator moves
  */
 async function readCoordinatorEpochs(cluster: Cluster): Promise<string> {

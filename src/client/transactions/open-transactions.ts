@@ -59,8 +59,8 @@ export function listProducers(cluster: Cluster, partitions: readonly TopicPartit
 }
 
 /**
- * Finds the partitions whose last stable offset is below their high watermark, because they have an open transaction. This is cheaper than
- * {@link findOpenTransactions}, which gets all producers, and needs only DESCRIBE on the topics.
+ * Finds the partitions with an open transaction: their last stable offset is below their high watermark. This needs only DESCRIBE on the
+ * topics, and is cheaper than {@link findOpenTransactions}, which fetches all producers.
  * @returns true for each blocked partition, in the order of `partitions`
  */
 export async function findBlockedPartitions(cluster: Cluster, partitions: readonly TopicPartition[]): Promise<PartitionResult<boolean>[]> {

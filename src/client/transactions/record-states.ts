@@ -47,7 +47,7 @@ export class RecordStates {
   }
 
   /**
-   * Adds the transaction to decoded batches. A marker loses its key and value.
+   * Labels decoded batches with their transaction. Removes the key and value of markers.
    * @param batches decoded from `fetched`
    * @throws KafkaError if the partition is unavailable
    */
@@ -97,7 +97,7 @@ export class RecordStates {
     const firstOffsets = new Map(open!.value.map(({ producerId, firstOffset }) => [producerId, firstOffset]));
     for (const each of unresolved()) if ((firstOffsets.get(each.producerId) ?? end) <= each.last) each.state = 'open';
 
-    // The others have ended behind an older transaction that is still open. Only their markers tell how.
+    // The remaining transactions have ended behind an older transaction that is still open. Only their markers show the outcome.
     await this.#findMarkers(position, unresolved(), end);
   }
 

@@ -39,7 +39,7 @@ export function Dialog(props: DialogProps): JSX.Element {
       setBusy(false);
     }
   };
-  // Browsers close a dialog on the second Escape, even if the event is canceled.
+  // Reopen a dialog that must stay open, because browsers close it on the second Escape even if the event is canceled.
   const close = onClose ?? (() => element.current!.showModal());
   return (
     <dialog

@@ -6,7 +6,9 @@ import { Problems } from './health.tsx';
 
 const maxLinks = 3;
 
-/** Says on every page what has failed, and which broker the page uses instead of its own. @param error why the health is unknown */
+/**
+ * Banner on every page that says what has failed, and which broker the page uses instead of its own. @param error why the health is unknown
+ */
 export function BrokerBanner({ error }: { error: Error | undefined }): JSX.Element {
   const server = useServer();
   useEffect(() => setBrokers(server?.brokers ?? []), [server]);
@@ -31,7 +33,10 @@ export function BrokerBanner({ error }: { error: Error | undefined }): JSX.Eleme
   );
 }
 
-/** Links to this page on other brokers. The page cannot use them itself if its own broker is retired: they no longer trust its origin. */
+/**
+ * Links to this page on other brokers. If the page's own broker is retired, the page cannot call the others directly, because they no
+ * longer trust its origin.
+ */
 function OtherBrokers(): JSX.Element | null {
   const others = otherBrokers();
   if (others.length === 0) return null;

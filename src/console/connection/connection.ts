@@ -1,4 +1,4 @@
-/** Sends the requests of the page to a broker that responds: its own broker, from which it was loaded, or another one. */
+/** Sends the page's requests to a broker that responds: the page's own broker (which served it), or another broker. */
 import { baseUrl, pathPrefix } from './base-url.ts';
 
 export interface BrokerOrigin {
@@ -13,12 +13,16 @@ const ownOrigin = window.location.origin;
 let brokers: readonly BrokerOrigin[] = [];
 let current = ownOrigin;
 let checking: Promise<void> | undefined;
-/** Abort the requests and streams to a broker that does not respond, by its origin. Otherwise, they would wait forever. */
+/**
+ * Abort controllers by broker origin. They end the requests and streams to a broker that does not respond, which would otherwise wait
+ * forever.
+ */
 const abortControllers = new Map<string, AbortController>();
 
 /**
- * Whether requests include the browser's cookies and logins. `omit` prevents the login dialog of the browser, and a login that the browser
- * remembers from another page. But a reverse proxy may have its own login. Only such a proxy refuses /healthz.
+ * Whether requests include the browser's cookies and logins. `omit` avoids the browser's login dialog, and logins that the browser
+ * remembers from another page. But a reverse proxy may need its own login. Such a proxy is detected because it refuses /healthz, which a
+ * broker never does.
  */
 const credentials: Promise<RequestCredentials> = fetch(`${baseUrl}/healthz`, {
   credentials: 'omit',
@@ -82,7 +86,7 @@ export async function returnToOwnBroker(): Promise<void> {
 }
 
 async function findBroker(): Promise<void> {
-  // A busy browser or broker may miss the first timeout.
+  // Try twice, because a busy browser or broker may exceed the timeout once.
   if ((await responds(current)) || (await responds(current))) return;
   const others = brokers.map(({ origin }) => origin).filter((origin) => origin !== current);
   const next = await Promise.any(

@@ -12,7 +12,7 @@ const intervalMs = 3_000;
 
 export const HealthContext = createContext<Health | undefined>(undefined);
 
-/** The verdict of the brokers on health. Undefined while it is unknown: pages must not show an earlier one. */
+/** The brokers' health verdict. Undefined while it is unknown, because pages must not show a stale verdict. */
 export function useHealth(): Health | undefined {
   return useContext(HealthContext);
 }

@@ -12,7 +12,7 @@ function createQueue(maxResults: number) {
   return { sizes, queue: new DecodeQueue({ decodeData }, { topic: 'orders' }) };
 }
 
-test('the queue sends its items together, and sends again those that the response has left out', async () => {
+test('the queue sends its items in one request, and resends the items that the response omits', async () => {
   const { queue, sizes } = createQueue(2);
 
   const results = await Promise.all(['a', 'b', 'c'].map((base64) => queue.decode({ base64 })));

@@ -6,7 +6,7 @@ const refreshMs = 2_000;
 /** The newest values are preliminary, so each request repeats them. */
 const overlapSeconds = 30;
 
-/** All pages share it, so that it still has the values of a broker that has stopped. */
+/** The history that all pages share, so that it keeps the values of a broker that has stopped. */
 let known: History = { timestamps: [], brokers: [] };
 
 /** Loads the last hour from the brokers, and then only what is new. */

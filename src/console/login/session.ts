@@ -70,7 +70,7 @@ export function authorizationOf(login: { readonly user: string; readonly passwor
 export async function logIn(authorization: string): ReturnType<KafkaHttp['getServer']> {
   const client = createClient(baseUrl, { fetch: (input, init) => fetchAs(authorization, input, init ?? {}) });
   const server = await client.getServer().catch((error: Error) => {
-    // The hint is for programs: it names the header.
+    // Drop the hint, because it names the header and is meant for programs.
     throw error instanceof KafkaHttpError ? new KafkaHttpError({ ...error.problem, hint: undefined }) : error;
   });
   sessionStorage.setItem(storageKey, authorization);

@@ -100,8 +100,8 @@ export class DecisionBuilder {
   undoFailedAppend(error: KafkaError, scope: DecisionContext): readonly DeferredResponse[] {
     const builder = new DecisionBuilder(this.services, scope);
     for (const undo of this.#undo) undo(error, builder);
-    // Only the first response to each request is sent, so the responses of the undo functions come first. All other requests get their
-    // original response. Otherwise, they would stay pending forever.
+    // Put the responses of the undo functions first, because only the first response to each request is sent. All other requests get their
+    // original response, or they would stay pending forever.
     return [...builder.#deferredResponses, ...this.#deferredResponses];
   }
 }

@@ -50,7 +50,7 @@ export interface GroupSnapshot {
   readonly type: string;
   readonly state: string;
   readonly members: number;
-  /** Whether a member subscribes to the topic at the time of the call. Undefined unless the group is stable then. */
+  /** Whether a member subscribes to the topic at the time of the call. Undefined if the group is not stable at that time. */
   subscribesTo(topic: string): boolean | undefined;
   /** The members for which a rebalance waits at the time of the call. */
   awaitedMembers(now: CurrentTime): AwaitedMember[];

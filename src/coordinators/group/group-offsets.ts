@@ -42,8 +42,8 @@ export class GroupOffsets {
   }
 
   /**
-   * Whether a commit resets offsets. Admins commit without a member id, like consumers that assign their partitions themselves. But these
-   * consumers use groups that never had members, and their offsets advance.
+   * Whether a commit is an offset reset by an admin. Admins commit without a member id, and so do consumers that assign their own
+   * partitions. But the groups of those consumers never had members, and their offsets advance.
    */
   isReset(groupId: string, { generationIdOrMemberEpoch }: OffsetCommitter, topics: readonly TopicToCommit[]): boolean {
     const group = generationIdOrMemberEpoch < 0 ? this.#groups.get(groupId) : undefined;

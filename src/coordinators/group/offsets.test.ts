@@ -406,7 +406,9 @@ test('thousands of offsets are committed and fetched in steps, so that they do n
   expect(counts).toEqual([2_000, 2_000, 2_000]);
 });
 
-test.each([1, 2, 3, 9, -1])('OffsetDelete knows the topics of a member that labels a version 0 subscription as version %i', (label) => {
+test.each([
+  1, 2, 3, 9, -1,
+])('OffsetDelete finds the subscribed topics of a member that labels a version 0 subscription as version %i', (label) => {
   const groups = new TestCoordinator();
   const metadata = encodeSubscription({ topics: ['orders'] }, 0);
   metadata.writeInt16BE(label);

@@ -18,7 +18,10 @@ export function bytesOfGroup(groupId: string): number {
   return groupBytes + groupId.length;
 }
 
-/** Estimates a new member id whose client has not joined yet. Its timer has a name that contains the id. */
+/**
+ * Estimates the memory of a pending member, which has an id but has not joined yet. The id counts twice, because the timer's name contains
+ * it.
+ */
 export function bytesOfPendingMember(memberId: string): number {
   return memberBytes / 2 + 2 * memberId.length;
 }
@@ -38,7 +41,7 @@ function bytesOfProtocols(protocols: readonly MemberProtocol[]): number {
 export function bytesOfConsumerMember(member: ConsumerMember): number {
   const { memberId, instanceId, clientId, subscribedTopicNames, subscribedTopicRegex, assigned, pendingRevocation, classic } = member;
   const textLength = 2 * memberId.length + (instanceId?.length ?? 0) + clientId.length + (subscribedTopicRegex?.length ?? 0);
-  // The partitions are also in the maps of owners and of assignment epochs.
+  // Count each partition three times, because it is also in the map of owners and in the map of assignment epochs.
   const partitions = 3 * (bytesOfAssignment(assigned) + bytesOfAssignment(pendingRevocation));
   return memberBytes + textLength + bytesOfNames(subscribedTopicNames) + partitions + bytesOfProtocols(classic?.protocols ?? []);
 }
@@ -60,13 +63,13 @@ export function bytesOfStreamsMember({ memberId, metadata, assigned, pendingRevo
   );
 }
 
-/** Estimates the task offsets that a member has reported. */
+/** Estimates the memory of the task offsets that a member has reported. */
 export function bytesOfTaskOffsets(offsets: TaskOffsets | undefined): number {
   const all = offsets === undefined ? [] : [...offsets.taskOffsets, ...offsets.taskEndOffsets];
   return all.reduce((sum, { subtopologyId }) => sum + partitionBytes + nameBytes + subtopologyId.length, 0);
 }
 
-/** Estimates a topology and the data that is computed from it. */
+/** Estimates the memory of a topology and of the data that is computed from it. */
 export function bytesOfTopology(topology: Topology | undefined): number {
   return topology === undefined ? 0 : 6 * JSON.stringify(topology.subtopologies).length;
 }

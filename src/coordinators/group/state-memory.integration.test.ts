@@ -61,7 +61,7 @@ describe('when the memory for groups is used up', () => {
   });
 });
 
-test('groups count no memory after they were deleted', () => {
+test('deleted groups no longer count towards the memory limit', () => {
   const groups = new TestCoordinator();
   const { memberIds, generationId } = groups.stableGroup(3);
   const transaction = { producerId: 1n, producerEpoch: 0 };
@@ -94,7 +94,7 @@ test('an empty group keeps no old topics image in memory', async () => {
   expect(groups.get((core) => core.describeConsumerGroup('readers')).groupState).toBe('Empty');
 });
 
-test('a member of a classic group keeps no larger buffer in memory, neither before nor after a failover', () => {
+test('a member of a classic group does not retain a buffer larger than its own data, before or after a failover', () => {
   const groups = new TestCoordinator();
   groups.stableGroup(1);
 

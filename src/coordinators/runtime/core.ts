@@ -22,7 +22,7 @@ export interface EndTransactionMarker {
  * Pending requests and timers are not in the log, and are lost when the coordinator moves.
  */
 export interface CoordinatorCore<CoordinatorRecord, Effect = never> {
-  /** Memory of the coordinator's state. Counts in the memory of the broker while the coordinator runs. */
+  /** Estimated memory of the coordinator's state. It counts towards the broker's total while the coordinator runs. */
   readonly stateSize?: StateSize;
   /** Applies a record to the state. Called for all records while the log is loaded, and for each new record after it was appended. */
   replay(record: CoordinatorRecord, position: RecordPosition): void;

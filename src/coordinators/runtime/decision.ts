@@ -54,7 +54,10 @@ export interface Decision<Response, CoordinatorRecord, Effect = never> {
    * (KAFKA-13099).
    */
   readonly maySplit?: boolean | undefined;
-  /** Called after the records are applied, before the next decision. Adds state that is not in the log to what the records have created. */
+  /**
+   * Called after the records are applied, before the next decision. Adds in-memory state, which is not in the log, to the objects that the
+   * records have created.
+   */
   readonly onApplied?: (() => void) | undefined;
   /**
    * Called if the records cannot be appended. Restores state that is not in the log, such as timers. Returns responses to pending requests.

@@ -13,7 +13,7 @@ export interface CoordinatorRuntimeOptions<Core, CoordinatorRecord, Effect> {
   readonly codec: RecordCodec<CoordinatorRecord>;
   /** How long a request waits for its records to be committed, before it fails with COORDINATOR_NOT_AVAILABLE. */
   readonly commitTimeoutMs: number;
-  /** Counts the state of the coordinators. */
+  /** Tracks the memory that the state of the coordinators uses. */
   readonly memory?: StateMemory | undefined;
   createCore(partition: number): Core;
   /** Runs the actions that a request has caused, such as writing transaction markers, after the records of the request are committed. */

@@ -232,7 +232,8 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
   }
 
   #sendCommitted(): void {
-    // Ask again, because the broker may have been paused since the append. As after a timeout, the effects still run.
+    // Check again whether this broker may acknowledge, because it may have been paused since the append. If not, the requests fail but
+    // their effects still run, as after a timeout.
     const { acknowledgementRefusal, highWatermark } = this.#options.log;
     if (acknowledgementRefusal !== undefined)
       this.#outbox.failTimedOutRequests(Number.POSITIVE_INFINITY, new KafkaError('COORDINATOR_NOT_AVAILABLE', acknowledgementRefusal));
@@ -348,7 +349,7 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
     this.#timer?.timer.cancel();
     const { clock } = this.#options;
     const onTimer = () => this.#onTimer();
-    // The timers of many coordinators can expire in the same tick, and each may compute a part of an assignment.
+    // Ask the scheduler first: the timers of many coordinators can expire in the same tick, and each may compute a part of an assignment.
     const timer = clock.after(Math.max(0, deadline - clock.monotonic()), () => {
       if (clock.scheduler.admit(onTimer)) onTimer();
     });

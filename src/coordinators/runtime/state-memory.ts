@@ -16,7 +16,7 @@ export class StateMemory {
     this.#onRefusal = onRefusal;
   }
 
-  /** Whether more than half of the memory is in use. Until then, small requests need not compute how much they add. */
+  /** Whether more than half of the memory is in use. Below that, small requests need not compute how much memory they add. */
   get isScarce(): boolean {
     return this.size.bytes > this.limitBytes / 2;
   }

@@ -1,4 +1,4 @@
-/** Estimated memory of a part of a coordinator's state, in bytes. Every change also counts in the whole that the part belongs to. */
+/** Estimated memory of a part of a coordinator's state, in bytes. Every change is also added to the parent total (`whole`). */
 export class StateSize {
   #bytes = 0;
   #whole: StateSize | undefined;
@@ -12,7 +12,7 @@ export class StateSize {
     this.#whole?.add(bytes);
   }
 
-  /** Counts this part in another whole. Undefined if the part is no longer in use. */
+  /** Moves these bytes to another parent total. Pass undefined if this part of the state is no longer in use. */
   moveTo(whole: StateSize | undefined): void {
     if (whole === this.#whole) return;
     this.#whole?.add(-this.#bytes);

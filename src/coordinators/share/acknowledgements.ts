@@ -42,7 +42,7 @@ export function checkAcknowledgements(batches: readonly AcknowledgementBatch[], 
   }
 }
 
-/** Combines neighbors with equal acknowledgements, so that the work does not grow with the number of records. */
+/** Merges adjacent offsets with equal acknowledgements into ranges, so that the work does not grow with the number of records. */
 export function* acknowledgedRanges(batches: readonly AcknowledgementBatch[]): Generator<AcknowledgedRange> {
   for (const { firstOffset, lastOffset, acknowledgeTypes, releaseDelayMs = -1 } of batches) {
     const delayMs = releaseDelayMs === -1 ? undefined : releaseDelayMs;

@@ -102,7 +102,7 @@ export class ShareCoordinator implements CoordinatorCore<ShareRecord, PruneEffec
       return;
     }
     const previous = this.#states.get(name)?.state;
-    // Old updates can remain in the log after their snapshot was deleted.
+    // Ignore an update whose snapshot is missing. Old updates can remain in the log after their snapshot was deleted.
     if (previous === undefined || previous.snapshotEpoch !== value.snapshotEpoch) return;
     const state = {
       ...previous,
@@ -204,8 +204,9 @@ export class ShareCoordinator implements CoordinatorCore<ShareRecord, PruneEffec
   }
 
   /**
-   * Deletes records that no state needs. Writes old snapshots again, because they would keep all later records in the log. Deletes an old
-   * state instead if its topic was deleted while there was no share coordinator. New topics may still be missing in the metadata.
+   * Deletes records that no state needs. Rewrites old snapshots, because they would keep all later records in the log. If the topic of an
+   * old snapshot was deleted while there was no share coordinator, deletes the state instead. Recent snapshots are not checked, because new
+   * topics may still be missing in the metadata.
    */
   tick(scope: DecisionContext): ShareDecision<void> {
     const { pruneIntervalMs, coldSnapshotIntervalMs } = this.#config();
@@ -249,8 +250,8 @@ export class ShareCoordinator implements CoordinatorCore<ShareRecord, PruneEffec
 }
 
 /**
- * Returns the progress after a write. A write that arrives late must not undo newer ones. So this function counts the complete records, and
- * ignores the count in the write: otherwise, the lag of the group would be wrong until the next write.
+ * Returns the progress after a write. A late write must not undo newer writes. So this function counts the complete records itself, and
+ * ignores the count in the write. Otherwise, the group's lag would be wrong until the next write.
  * @param writtenStart -1 if the write does not change the start offset
  */
 function mergeProgress(stored: DeliveryProgress, writtenStart: bigint, changes: readonly DeliveryBatch[]): DeliveryProgress {

@@ -75,7 +75,7 @@ describe('SharePartition', () => {
     expect(partition.acquire('b', 1n, [batch(0n, 3n)], limits, config, 0)).toEqual([{ firstOffset: 1n, lastOffset: 1n, deliveryCount: 2 }]);
   });
 
-  test('a member cannot acknowledge records of another member, and then none of its acknowledgements count', () => {
+  test('acknowledging the records of another member fails, and so do all other acknowledgements in the request', () => {
     const partition = newPartition();
     partition.acquire('a', 0n, [batch(0n, 1n)], limits, config, 0);
     partition.acquire('b', 2n, [batch(2n, 3n)], limits, config, 0);
@@ -113,7 +113,7 @@ describe('SharePartition', () => {
     { deliveryCountLimit: 5, batchSize: 8, expected: [8, 8, 8, 4, 1, 1, 1, 1, 4, 1, 1, 1, 1] },
     { deliveryCountLimit: 5, batchSize: 1, expected: [8, 8, 8, 4, 1, 1, 1, 1, 4, 1, 1, 1, 1] },
     { deliveryCountLimit: 6, batchSize: 8, expected: [8, 8, 8, 4, 2, 1, 1, 2, 1, 1, 4, 2, 1, 1, 2, 1, 1] },
-  ])('failing records in batches of $batchSize are archived after $deliveryCountLimit deliveries, which shrink as in Kafka', ({
+  ])('failing records in batches of $batchSize are archived after $deliveryCountLimit ever smaller deliveries, as in Kafka', ({
     deliveryCountLimit,
     batchSize,
     expected,
@@ -184,7 +184,7 @@ describe('SharePartition', () => {
     partition.acknowledge('a', acknowledge(0n, 1n, accept), config, 30_000);
   });
 
-  test('with a dead-letter topic, failed records are complete only when they are written there, even after a failover', () => {
+  test('with a dead-letter topic, failed records are complete only after they are written to it, even after a failover', () => {
     const withTopic = { ...config, hasDeadLetterTopic: true, deliveryCountLimit: 2 };
     const partition = newPartition();
     partition.acquire('a', 0n, [batch(0n, 2n)], limits, withTopic, 0);
@@ -280,7 +280,7 @@ describe('SharePartition', () => {
     expect(partition.nextOffset(few)).toBe(10n);
   });
 
-  test('changes that could not be stored are stored with the next ones', () => {
+  test('changes that could not be stored are included in the next write', () => {
     const partition = newPartition();
     partition.acquire('a', 0n, [batch(0n, 3n)], limits, config, 0);
     partition.acknowledge('a', acknowledge(1n, 1n, accept), config, 0);

@@ -79,7 +79,7 @@ export class SharePartition {
     this.#hasUnsavedStart = false;
   }
 
-  /** Estimated memory. It grows with the number of neighbors that have different states, at most one for each locked record. */
+  /** Estimated memory in bytes. It grows with the number of offset ranges, of which there is at most one per locked record. */
   get bytes(): number {
     return partitionBytes + this.#ranges.length * rangeBytes;
   }
@@ -160,7 +160,8 @@ export class SharePartition {
     let next = from;
     for (const batch of batches) {
       if (batch.lastOffset < next) continue;
-      // The end of the known offsets can be in the middle of a batch, because a new leader knows only the stored ones.
+      // At the lock limit, deliver only the known part of a batch. The known offsets can end mid-batch, because a new leader knows only the
+      // stored offsets.
       const isPartial = this.#isFull(config) && batch.lastOffset >= this.#endOffset;
       const lastOffset = isPartial ? this.#endOffset - 1n : batch.lastOffset;
       if (lastOffset < next) break;
@@ -419,7 +420,7 @@ function endOfWait(deliveryCount: number, delayMs: number | undefined, { retryBa
 
 /**
  * Returns the maximum number of records to deliver together. One bad record can make the consumer fail the whole delivery. So records that
- * have failed repeatedly are delivered in smaller groups, and the last time alone (KAFKA-17541).
+ * have failed repeatedly are delivered in smaller batches. In its last delivery, a record is alone (KAFKA-17541).
  */
 function maxRecordsPerDelivery({ deliveryCount, firstDeliverySize }: RecordRange, config: DeliveryConfig): number {
   const halvings = deliveryCount + 1 - fullDeliveries(config);
@@ -427,7 +428,7 @@ function maxRecordsPerDelivery({ deliveryCount, firstDeliverySize }: RecordRange
   return deliveryCount + 1 >= config.deliveryCountLimit ? 1 : Math.max(1, Math.floor(firstDeliverySize / 2 ** halvings));
 }
 
-/** Number of deliveries of a record before its groups get smaller. */
+/** Number of deliveries of a record before it is delivered in smaller batches. */
 function fullDeliveries({ deliveryCountLimit }: DeliveryConfig): number {
   return Math.max(2, Math.ceil(deliveryCountLimit / 2));
 }

@@ -24,7 +24,7 @@ export type ShareRecord =
   | { readonly kind: 'snapshot'; readonly key: SharePartitionKey; readonly value: ShareSnapshotValueInput | null }
   | { readonly kind: 'update'; readonly key: SharePartitionKey; readonly value: ShareUpdateValueInput | null };
 
-/** The formats by the int16 at the start of each key. */
+/** The record formats, indexed by the int16 at the start of each key. */
 const formats: readonly { readonly kind: ShareRecord['kind']; readonly key: Message; readonly value: Message }[] = [
   { kind: 'snapshot', key: shareSnapshotKey, value: shareSnapshotValue },
   { kind: 'update', key: shareUpdateKey, value: shareUpdateValue },

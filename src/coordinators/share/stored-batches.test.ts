@@ -20,7 +20,7 @@ const batchesOf = fc
     });
   });
 
-test('each offset gets its later state, and a write that arrives again changes nothing', () => {
+test('each offset gets the later of its two states, and a repeated write changes nothing', () => {
   fc.assert(
     fc.property(batchesOf, batchesOf, fc.integer({ min: 0, max: end }), (stored, changes, start) => {
       const merged = mergeStoredBatches(mergeStoredBatches([], stored, 0n), changes, BigInt(start));

@@ -15,7 +15,7 @@ export function mergeStoredBatches(
   const indexes = [0, 0] as [number, number];
   for (let offset = startOffset; ; ) {
     let here: DeliveryBatch | undefined;
-    /** Where another batch starts or ends. */
+    /** The next offset at which a batch starts or ends. */
     let boundary: bigint | undefined;
     for (const side of [0, 1] as const) {
       const list = lists[side];

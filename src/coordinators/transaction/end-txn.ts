@@ -133,7 +133,7 @@ function repeatEndTxnResponse(
     );
   if (isCompleting(transaction))
     throw new KafkaError('CONCURRENT_TRANSACTIONS', `the transaction of transactional id ${transactionalId} is still being completed`);
-  // Only after a timeout in the last epoch. InitProducerId then returns a new producer id.
+  // The epoch is reserved only if a transaction has timed out in the last usable epoch. InitProducerId then returns a new producer id.
   if (isReservedEpoch(transaction.producerEpoch))
     throw new KafkaError('INVALID_PRODUCER_EPOCH', `the producer of transactional id ${transactionalId} has no epochs left`);
   return respondWithoutRecords({ errorCode: 'NONE', producer: nextProducer(transaction) });

@@ -61,8 +61,8 @@ export function initProducerId(
     );
   if (transaction.status === 'Ongoing') {
     if (currentProducer !== undefined && currentProducer.producerEpoch !== transaction.producerEpoch) throw fencedError(transactionalId);
-    // The abort markers use a new epoch. When the client retries, a new producer gets the next higher epoch, so that the old producer is
-    // fenced. A producer that continues gets the epoch of the markers.
+    // The abort markers use a new epoch. When a new producer retries, it gets the epoch after that, which fences the old producer. When the
+    // existing producer retries, it gets the epoch of the markers.
     const aborted = currentProducer === undefined ? abortAndFence(transaction, nowMs) : abortByCoordinator(transaction, nowMs);
     return createTransactionDecision(aborted, { errorCode: 'CONCURRENT_TRANSACTIONS' });
   }

@@ -81,7 +81,7 @@ describe('producer ids whose epochs are exhausted (T10)', () => {
     expect(createCoordinatorWithProducer(producerEpoch).init().producer).toEqual(at(0, 2n));
   });
 
-  test('a transaction of a client that guesses the last producer epoch times out, and can be stored', () => {
+  test('a transaction in the highest producer epoch, which a client has guessed, is aborted on timeout and survives a failover', () => {
     const coordinator = createCoordinatorWithProducer(32767);
     coordinator.add(at(32767));
     coordinator.tick(70_000);
@@ -92,7 +92,7 @@ describe('producer ids whose epochs are exhausted (T10)', () => {
     expect(coordinator.status).toBe('CompleteAbort');
   });
 
-  test('a producer whose last epoch has timed out can only continue with a new producer id, and older ones are fenced (KAFKA-18660)', () => {
+  test('after a timeout in its last epoch, a producer needs a new producer id, and older epochs are fenced (KAFKA-18660)', () => {
     const coordinator = createCoordinatorWithProducer(32766);
     coordinator.add(at(32766));
     coordinator.tick(70_000);
@@ -225,7 +225,7 @@ describe('EndTxn requests to a transaction coordinator', () => {
     expect(errorNameThrownBy(() => createCoordinatorWithProducer().end(firstProducer, committed, v1))).toBe('INVALID_TXN_STATE');
   });
 
-  test('a repeated notification that the markers of an earlier transaction are written does not complete the current one (T8)', () => {
+  test('a repeated markersWritten() for an earlier transaction does not complete the current transaction (T8)', () => {
     const coordinator = createCoordinatorWithProducer();
     coordinator.add(firstProducer);
     const second = coordinator.end(firstProducer, true).producer!;
@@ -282,7 +282,7 @@ describe('transaction timeouts and expiry of transactional ids', () => {
     expect(errorNameThrownBy(() => coordinator.init({ known: firstProducer }))).toBe('PRODUCER_FENCED');
   });
 
-  test('a producer can request its next epoch during a transaction, and fences itself neither then nor when it retries (KIP-360)', () => {
+  test('a producer can request its next epoch during a transaction, and neither the request nor a retry fences it (KIP-360)', () => {
     const coordinator = new TestCoordinator();
     coordinator.init();
     coordinator.add(firstProducer);

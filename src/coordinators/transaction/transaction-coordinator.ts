@@ -48,7 +48,7 @@ export class TransactionCoordinator implements CoordinatorCore<TransactionRecord
   readonly #ongoing = new IdSet<string>();
   /** Id of the newest connection that has sent an EndTxn of transaction version 1, by transactional id. */
   readonly #newestConnections = new IdMap<string, number>();
-  /** Connections that were asked to repeat an EndTxn. A client that still uses one has several, and is not asked again. */
+  /** Connections that were asked to repeat an EndTxn. Each is asked only once: a client that still uses it has several connections. */
   readonly #askedConnections = new WeakSet<object>();
   #nextTimeoutCheck: number | undefined;
   #nextExpiryCheck: number | undefined;
@@ -93,9 +93,9 @@ export class TransactionCoordinator implements CoordinatorCore<TransactionRecord
   /**
    * Commits or aborts a transaction.
    *
-   * With transaction version 1, a delayed EndTxn looks like one for the next transaction (KAFKA-17754, T5). But its client has given up on
-   * the connection, and has repeated the request on a newer one. So an older connection must repeat its request, which only a waiting
-   * client does.
+   * With transaction version 1, a delayed EndTxn looks like an EndTxn for the next transaction (KAFKA-17754, T5). But the sender of a
+   * delayed request has abandoned that connection, and has repeated the request on a newer one. So an EndTxn on an older connection gets a
+   * retriable error. Only a client that still waits for the response will retry.
    * @throws KafkaError see {@link endTxn}; COORDINATOR_LOAD_IN_PROGRESS, at most once per connection
    */
   endTxn(request: EndTxnOptions, { now }: DecisionContext): TransactionDecision<ProducerResponse> {
@@ -149,7 +149,8 @@ export class TransactionCoordinator implements CoordinatorCore<TransactionRecord
     this.stateSize.add(bytesOfTransaction(transaction) - bytesOfTransaction(this.#transactions.get(transactionalId)));
     if (transaction?.status === 'Ongoing') this.#ongoing.add(transactionalId);
     else this.#ongoing.delete(transactionalId);
-    // A new producer may have opened its connection before the previous one did, and kafkajs does not retry EndTxn.
+    // Forget the newest connection. A new producer may use an older connection than the previous producer, and kafkajs does not retry
+    // EndTxn.
     if (transaction === null || transaction.status === 'Empty') this.#newestConnections.delete(transactionalId);
     if (transaction === null) this.#transactions.delete(transactionalId);
     else this.#transactions.set(transactionalId, transaction);

@@ -140,7 +140,7 @@ export class TransactionService {
     const aborts = open.map(({ transactionalId, producerId, producerEpoch }) =>
       this.endTxn({ transactionalId, producerId, producerEpoch, committed: false, clientVersion: 0 }),
     );
-    // An abort fails if the producer has ended the transaction in the meantime.
+    // Ignore errors: an abort fails if the producer has ended the transaction in the meantime.
     await Promise.allSettled(aborts);
   }
 

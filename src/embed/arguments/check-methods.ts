@@ -2,7 +2,7 @@ import { rejectFatalFakeTimers } from '#platform';
 import { OptionError } from '../option-error.ts';
 import type { Rule } from './rules.ts';
 
-/** The rule of each parameter by its name, in order. A name that starts with `...` takes all remaining arguments. */
+/** The rule for each parameter, by name and in parameter order. A name that starts with `...` takes all remaining arguments. */
 type Parameters = Readonly<Record<string, Rule>>;
 
 type MethodsOf<Class, Result> = { [Name in keyof Class]: Class[Name] extends (...args: never[]) => Result ? Name : never }[keyof Class] &
@@ -47,7 +47,7 @@ function checkArguments(method: string, parameters: Parameters, args: readonly u
     }
     parameters[name]!(args[index], `${method}(): ${name}`);
   }
-  // Methods without parameters serve as callbacks, which get arguments that they do not need.
+  // Allow surplus arguments for methods without parameters, because these methods are also used as callbacks.
   const surplus = names.length === 0 ? -1 : args.findIndex((value, index) => index >= names.length && value !== undefined);
   if (surplus !== -1)
     throw new OptionError(

@@ -30,7 +30,10 @@ test.each(classes)('every public method of $name has an entry in the table', ({ 
   expect(Object.keys({ ...methods.waiting, ...methods.immediate }).sort()).toEqual(names.sort());
 });
 
-test.each(classes)('every parameter of $name rejects a value of the wrong type by its name', async ({ methods, instance }) => {
+test.each(classes)('every parameter of $name rejects a value of the wrong type, and the error names the parameter', async ({
+  methods,
+  instance,
+}) => {
   const valid: Record<string, unknown> = { topic: 'orders', groupId: 'billing', state: 'empty', lag: 0, partition: 0, test() {} };
   for (const [method, parameters] of Object.entries<object>({ ...methods.waiting, ...methods.immediate })) {
     const names = Object.keys(parameters);

@@ -42,7 +42,7 @@ const recordFields = options<Exclude<ProduceRecord, string> & { topic?: unknown;
   headers: mapOf(bytes),
   partition,
   timestamp: rule('a Date, or milliseconds since 1970', (value) => isDate(value) || isCount(value) || value === -1),
-  // A record that was read can be written again.
+  // Accept these fields, so that a record that was read can be written again.
   topic: checkedElsewhere,
   offset: checkedElsewhere,
 });

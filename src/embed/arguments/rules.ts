@@ -1,4 +1,7 @@
-/** Rules for the arguments of the public API. Callers in JavaScript have no type check. A schema library would slow down every start. */
+/**
+ * Validation rules for the arguments of the public API, because JavaScript callers have no type check. The rules are hand-written, because
+ * a schema library would slow down every start.
+ */
 import { builtInTypeOf } from '#platform';
 import { suggestNames } from '../names.ts';
 import { OptionError } from '../option-error.ts';
@@ -20,7 +23,7 @@ export const text = rule('a non-empty string', (value) => typeof value === 'stri
 export const flag = rule('true or false', (value) => typeof value === 'boolean');
 export const milliseconds = rule('0 or more milliseconds', (value) => typeof value === 'number' && value >= 0);
 export const abortSignal = rule('an AbortSignal', (value) => hasMethods(value, ['throwIfAborted', 'addEventListener']));
-/** For a value that has its own check, such as the topics, which init/ reads. */
+/** Accepts any value. For values that are validated elsewhere, such as the topics, which init/ reads. */
 export const checkedElsewhere: Rule = () => {};
 
 export function integer(min: number, max?: number): Rule {

@@ -19,7 +19,7 @@ export type FaultKind = (typeof faultKinds)[number];
 
 export interface ExploreOptions {
   /**
-   * What the service promises about its output. With 'at-least-once', the default, `records` hides identical repeats. With
+   * The service's delivery guarantee for its output. With 'at-least-once' (the default), `records` hides identical duplicates. With
    * 'exactly-once', it shows them.
    */
   readonly guarantee?: 'at-least-once' | 'exactly-once';
@@ -46,8 +46,8 @@ export interface ExploreRun {
   /** The name of the fault of this run. Undefined in a run without faults. */
   readonly fault: string | undefined;
   /**
-   * Starts a service, and stops it when the run ends. Some faults restart it, so `start` must be repeatable. Keep what stands for a
-   * database outside of `start`, but inside the test.
+   * Starts a service, and stops it when the run ends. Some faults restart the service, so `start` must be repeatable. Keep state that
+   * simulates a database outside of `start`, but inside the test.
    * @param start returns `{ stop }`, or just the function that stops the service
    */
   start(start: () => Service | (() => unknown) | Promise<Service | (() => unknown)>): Promise<void>;
@@ -55,7 +55,7 @@ export interface ExploreRun {
 
 /** The result of a test that has passed all runs. */
 export interface Exploration {
-  /** The names of the faults that happened, and that the test has passed with. */
+  /** The names of the faults that happened without making the test fail. */
   readonly survived: readonly string[];
   /** The faults that did not happen, or that prove nothing. */
   readonly notTried: readonly { readonly fault: string; readonly reason: string }[];
@@ -63,7 +63,7 @@ export interface Exploration {
   readonly summary: string;
 }
 
-/** A fault has made the test fail, or the test cannot be explored. The message tells the story. */
+/** A fault has made the test fail, or the test cannot be explored. The message describes what happened, step by step. */
 export class ExploreError extends Error {
   readonly code = 'EXPLORE_FAILED';
   /** One fault for each bug that was found. Empty if the test fails without faults, or could not be explored. */

@@ -57,7 +57,7 @@ test('a service that does not stop ends the exploration', async () => {
   await expect(cluster.explore((run) => run.start(() => () => new Promise(() => {})))).rejects.toThrow('The service does not stop');
 });
 
-test('state outside of the test is named, and no fault is blamed', async () => {
+test('if a test keeps state between runs, the error says so and blames no fault', async () => {
   await using cluster = await startCluster({ topics });
   let runs = 0;
 
@@ -90,7 +90,7 @@ test('topics that were created before the exploration exist in each run', async 
   expect((await cluster.explore(relayTest(cluster), { fault: 'duplicate:orders#1' })).survived).toEqual(['duplicate:orders#1']);
 });
 
-test('a repeat does not pass for an equal record that the test causes later', async () => {
+test('a duplicate is not mistaken for an equal record that the test causes later', async () => {
   await using cluster = await startCluster({ topics });
   const values = ['on', 'off', 'on'];
   const stepwise = async (run: ExploreRun) => {
@@ -112,7 +112,7 @@ test('a fault whose record does not exist is not tried', async () => {
   expect(result).toMatchObject({ survived: [], notTried: [{ fault: 'failed-write:invoices#2' }] });
 });
 
-test('a test that pauses instead of waiting is not blamed for the time that a fault takes', async () => {
+test('a test that sleeps instead of waiting for a condition does not fail because a fault takes time', async () => {
   await using cluster = await startCluster({ topics });
   const pausing = async (run: ExploreRun) => {
     const relayed = new Set<string>();

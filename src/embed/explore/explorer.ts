@@ -14,7 +14,9 @@ export interface ExplorerParts extends RunParts {
   readonly faults: FaultInjector;
 }
 
-/** Explores one test, run by run. Its caller resets the cluster and runs the test, so that it also serves tests in other processes. */
+/**
+ * Explores one test, run by run. The caller resets the cluster and runs the test, so this class also works for tests in other processes.
+ */
 export class Explorer {
   readonly #parts: ExplorerParts;
   readonly #search: Search;
@@ -31,7 +33,7 @@ export class Explorer {
     this.#next = this.#trials.next().value as Trial;
   }
 
-  /** Begins the next run. Until it ends, it takes part in the cluster's `produce`, `records` and waits. */
+  /** Begins the next run. Until it ends, the run intercepts the cluster's `produce`, `records` and waits. */
   beginRun(): Run {
     const { direct, faults } = this.#parts;
     if (direct.run !== undefined) throw new Error('explore(): another test is being explored. Give concurrent tests their own clusters.');
@@ -77,7 +79,7 @@ export class Explorer {
         error,
       }));
       const ending = Promise.race([testing, hanging.promise]).then((failure) => this.endRun(run, failure));
-      // A service that is slow to stop must not hide the story either.
+      // Near the runner's deadline, do not wait long for a service to stop. The runner's timeout would hide the story.
       const tooLate = hanging.promise.then(async () => (interruption ? void (await sleep(clock, deadlineMarginMs / 2)) : ending));
       const result = await Promise.race([ending, tooLate]).finally(() => {
         watch.cancel();
@@ -90,13 +92,13 @@ export class Explorer {
   }
 }
 
-/** The runs with a fault in this process. An uncaught error does not say whose it is, so it counts for each. */
+/** The active runs with a fault in this process. An uncaught error cannot be traced to one run, so it counts for all of them. */
 const catchingRuns = new Set<Run>();
 let restoreListeners: (() => void)[] = [];
 
 /**
- * Treats uncaught errors as crashes of the service, which they would be in production. The test runner would blame the test for them.
- * @returns a function that gives them back to the runner, unless a concurrent test still needs them
+ * Treats uncaught errors as crashes of the service, which they would be in production. Otherwise, the test runner would blame the test.
+ * @returns a function that restores the runner's error listeners, unless a concurrent test still catches crashes
  */
 function catchCrashes(run: Run | undefined): () => void {
   if (run === undefined) return () => {};

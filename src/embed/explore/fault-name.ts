@@ -2,8 +2,8 @@ import { OptionError } from '../option-error.ts';
 import { type FaultKind, faultKinds } from './api.ts';
 
 /**
- * A fault and its place. It is tied to a record, not to the n-th request, because batching and timers vary between runs.
- * Its name replaces a seed: `failed-write:invoices#2`, `redelivery:orders-0@1`, `offset-gaps:orders`.
+ * A fault and the place where it happens. The place is a record, not the n-th request, because batching and timers vary between runs. The
+ * fault's name reproduces a run, so no seed is needed: `failed-write:invoices#2`, `redelivery:orders-0@1`, `offset-gaps:orders`.
  */
 export interface PlannedFault {
   readonly kind: FaultKind;

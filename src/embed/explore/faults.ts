@@ -15,9 +15,12 @@ import { contentOfRecord, restoreOrderAcrossKeys } from './repeats.ts';
 import type { FaultHooks, Stage } from './stage.ts';
 import type { Write } from './trace.ts';
 
-/** How long a producer may retry before its service is restarted. Restarting is always allowed, so this only decides what is found. */
+/**
+ * How long a producer may retry before its service is restarted. A correct service survives any restart, so this value only affects which
+ * bugs are found.
+ */
 const retryMs = 1_500;
-/** How long a write fails after the request to stop. A handler that retries for ever can then finish. */
+/** How long writes keep failing after the service was asked to stop. A handler that retries forever can then finish. */
 const outageAfterStopMs = 500;
 /** Longer than the default interval of automatic commits, 5 s. */
 const autoCommitMs = 5_500;
@@ -50,7 +53,7 @@ export const faults: Record<FaultKind, CreateFault> = {
         if (state !== 'armed' || delivery.partition !== partition || delivery.until <= offset) return;
         state = 'handling';
         void stage.play(async () => {
-          // A client that commits on a timer also commits when it stops.
+          // Restart at the commit, or when the service is quiet. A client that commits on a timer also commits when it stops.
           await stage.until(() => state === 'committing' || isQuiet(stage, stage.quietMs), autoCommitMs);
           await restartAndEnd(stage, autoCommitMs, () => (state = 'over'));
         });
@@ -62,7 +65,7 @@ export const faults: Record<FaultKind, CreateFault> = {
       committed(commits, error) {
         if (state !== 'handling' || !commits.some(covers)) return;
         state = 'committing';
-        // The commit of a consumer without a group, or of an old transactional client, does not fail.
+        // The fault happens only if the commit fails. It does not fail for a consumer without a group, or for an old transactional client.
         if (error !== undefined) stage.happen(', because its session has expired');
       },
     };
@@ -88,7 +91,8 @@ export const faults: Record<FaultKind, CreateFault> = {
   'failed-write'(stage, topic, number) {
     let state: 'armed' | 'failing' | 'over' = 'armed';
     const failed = new Set<string>();
-    // Other records get through, so that a later commit can skip the failed one. A dead letter for it would be no bug, so it fails too.
+    // Let other records through, so that a later commit can skip the failed record. Also fail its dead letter, because writing one would be
+    // correct behavior.
     const isUsual = (write: Write, content: string) =>
       write.topic === topic || stage.baseline.trace.writes.some((usual) => usual.topic === write.topic && usual.contents.includes(content));
     const isAffected = (write: Write) => write.contents.some((each) => failed.has(each) || !isUsual(write, each));
@@ -101,7 +105,7 @@ export const faults: Record<FaultKind, CreateFault> = {
           state = 'failing';
           stage.happen(`the next write to ${topic} fails, and so do its retries`);
           void stage.play(async () => {
-            // A service that does not even commit when it stops saves its position by a timer. An earlier restart would hide a loss.
+            // Wait for the timed commit of a service that does not commit when it stops. An earlier restart would hide a lost record.
             if (stage.baseline.trace.committedAt === 0) await stage.until(() => stage.trace.committedAt > 0, autoCommitMs);
             const recoveryMs = (received.request as ProduceRequest).transactionalId ? abortMs : 0;
             await stage.until(() => isQuiet(stage, 2 * stage.quietMs + recoveryMs), retryMs + recoveryMs);
@@ -126,7 +130,8 @@ export const faults: Record<FaultKind, CreateFault> = {
       stage.happen(`the next write to ${topic} succeeds, but its response is lost`);
       void stage.play(() => untilRetried(stage));
       await received.serve();
-      // A client with one broker takes a closed connection for an outage of all. A transaction can then hang (librdkafka #5511).
+      // With acks=all, return a timeout instead of closing the connection. A client with one broker would assume that all brokers are down,
+      // and a transaction can then hang (librdkafka #5511).
       return (received.request as ProduceRequest).acks === -1 ? reject(stage, received, topic, 'REQUEST_TIMED_OUT') : 'close';
     }),
 
@@ -181,7 +186,7 @@ export const faults: Record<FaultKind, CreateFault> = {
           });
         return stage.write(input);
       },
-      // A correct service may pass the deletion on.
+      // Hide the extra records that the tombstone has caused, because a correct service may forward the deletion.
       show: (records, expected) =>
         records.filter(
           (record) => expected.includes(contentOfRecord(record)) || !(record.value === null || reactions.has(contentOfRecord(record))),
@@ -227,13 +232,16 @@ function isQuiet({ trace }: Stage, ms: number): boolean {
   return trace.now - trace.activeAt >= ms;
 }
 
-/** Restarts the services, and ends a fault when they have stopped, or after `maxMs`: a service may finish its work before it stops. */
+/**
+ * Restarts the services, and calls `end` to end the fault when they have stopped. Also calls it after `maxMs`, because a service may finish
+ * its work before it stops.
+ */
 async function restartAndEnd(stage: Stage, maxMs: number, end: () => void): Promise<void> {
   const timer = stage.cluster.clock.after(maxMs, end);
   await stage.restart('stop', end).finally(() => timer.cancel());
 }
 
-/** Plays a script between the record of the test with this number and the next one. */
+/** Runs a script after the test has produced its record with this number, and before the next record. */
 function afterInput(stage: Stage, topic: string, number: number, script: (last: PlacedRecords) => Promise<void>): FaultHooks {
   return {
     async produce(input, before) {
@@ -250,7 +258,7 @@ function findWrite(writes: readonly Write[], topic: string, number: number): Wri
   return writes.find((write) => write.topic === topic && write.before + write.contents.length >= number);
 }
 
-/** Handles the request that has the services' record with this number. */
+/** Handles the Produce request that contains the services' record with this number. */
 function onWrite(topic: string, number: number, handle: (received: InterceptedRequest) => Outcome): FaultHooks {
   let isArmed = true;
   return {
@@ -268,7 +276,9 @@ function reject({ cluster }: Stage, received: InterceptedRequest, topic: string,
   return createErrorResponse(received, new KafkaError(error), topic, (topicId) => cluster.image.topics.byId(topicId)?.name);
 }
 
-/** A service may also stop after a failed write. So it is restarted if it does not send the last write again. */
+/**
+ * Waits until the service retries its last write. Restarts the service if it does not, because it may have stopped after the failed write.
+ */
 async function untilRetried(stage: Stage): Promise<void> {
   const { writes } = stage.trace;
   const [known, [content]] = [writes.length, writes.at(-1)!.contents];

@@ -2,13 +2,13 @@ import { type FaultKind, faultKinds } from './api.ts';
 import type { PlannedFault } from './fault-name.ts';
 import type { Baseline } from './stage.ts';
 
-/** The first records and the last one stand for all, so that a test with many records stays fast. */
+/** Faults are tried only on the first records and the last record, so that a test with many records stays fast. */
 const maxInputs = 3;
 const maxWrites = 6;
 
 type Places = Omit<PlannedFault, 'kind'>[];
 
-/** Lists the faults that fit what a test does. A kind that needs something the test lacks has the reason instead. */
+/** Lists the faults that apply to what a test does. If a kind of fault does not apply, its entry contains the reason instead. */
 export function planFaults(baseline: Baseline, isExactlyOnce: boolean): Map<FaultKind, PlannedFault[] | string> {
   const { inputs, trace, services, compactedTopics } = baseline;
   const consumed = [...inputs].filter(([, partitions]) => partitions.some((partition) => trace.positions.has(partition)));
@@ -26,7 +26,7 @@ export function planFaults(baseline: Baseline, isExactlyOnce: boolean): Map<Faul
       maxInputs,
     ).map((at) => ({ place, at })),
   );
-  // A service that commits each record has a commit for the last one of a batch too.
+  // Include the last record of each batch, because a service that commits each record also commits there.
   const commits = ofPartitions.flatMap(([place, all]) =>
     some(
       all.flatMap(({ from, until }) => [from, until - 1]),
@@ -49,7 +49,7 @@ export function planFaults(baseline: Baseline, isExactlyOnce: boolean): Map<Faul
   const plan: Record<FaultKind, Places | string> = {
     restart: restarting(orElse(records, noInput)),
     redelivery: restarting(orElse(some(commits, maxWrites), noFetch)),
-    // Transactions do not remove the duplicates of another producer.
+    // Skip duplicates with exactly-once, because transactions do not remove the duplicates of another producer.
     duplicate: isExactlyOnce ? [] : orElse(records, noInput),
     'session-expiry': orElse(some(deliveries, maxInputs), noFetch),
     'failed-write': restarting(orElse(writes, noWrite)),

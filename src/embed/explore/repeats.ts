@@ -1,16 +1,19 @@
-/** Decides which output records a test sees. Only the differences that a correct service cannot have may reach its assertions. */
+/**
+ * Decides which output records a test sees. Hides the differences that a correct service may have, so that they do not fail its assertions.
+ */
 import type { ReadRecord } from '../record.ts';
 import { contentOf } from './trace.ts';
 
 export const contentOfRecord = ({ keyBytes, valueBytes }: ReadRecord): string => contentOf(keyBytes, valueBytes);
 
 /**
- * Hides the identical repeats that the guarantee of at least once allows. A repeat with another key or value stays.
- * @param expected the contents of the run without faults. A service may write equal records on purpose, so these stay
+ * Hides the identical duplicates that at-least-once delivery allows. A repeated record with another key or value stays.
+ * @param expected the contents of the run without faults. Equal records in it stay, because a service may write them on purpose
  */
 export function hideRepeats(records: readonly ReadRecord[], expected: readonly string[]): ReadRecord[] {
   const allowed = Map.groupBy(expected, (content) => content);
-  // After a redelivery, the right order may show only with the repeats: B, A, B if the first A was never written.
+  // After a redelivery, the expected order may appear only in the duplicates. For example, A, B becomes B, A, B if the first write of A
+  // failed.
   let matched = 0;
   const inOrder = new Set(records.filter((record) => contentOfRecord(record) === expected[matched] && ++matched));
   const isComplete = matched === expected.length;

@@ -1,4 +1,4 @@
-/** Words the results: what the service did, where the fault came, what was expected, and the usual remedy. */
+/** Formats the results: what the service did, where the fault happened, what was expected, and the usual remedy. */
 import { inspect } from 'node:util';
 import type { Exploration, FaultKind } from './api.ts';
 import { nameOfFault, type PlannedFault } from './fault-name.ts';
@@ -47,7 +47,7 @@ const explanations = {
 const repeatWithTransactions =
   'Kafka can deliver a record twice. For exactly once, write the output and commit the offsets in one transaction, and abort it after any error.';
 
-/** The faults that show the same bug. The first one has the story. */
+/** The faults that show the same bug. The report tells the story of the first fault. */
 export interface Bug {
   readonly type: keyof typeof explanations;
   readonly faults: PlannedFault[];
@@ -63,7 +63,8 @@ export function classify({ kind }: PlannedFault, result: RunResult, baseline: Ba
   if (kind === 'duplicate') return isKnown('repeat') ? 'repeat' : 'duplicate';
   if (result.hasRestarted && isKnown('state')) return 'state';
   const lacksOutput = [...baseline.trace.written].some(([topic, count]) => (result.seen.trace.written.get(topic) ?? 0) < count);
-  // Some clients go on fetching in the background after the loop of the service has ended.
+  // Detect a stopped service by its lag, not by its fetches. Some clients keep fetching in the background after the service's loop has
+  // ended.
   if (lacksOutput && result.hasLag && baseline.commitsPromptly) return 'stopped';
   if (kind === 'restart') return result.hasRedelivered && !lacksOutput ? 'repeat' : 'state';
   if (lacksOutput && kind !== 'lost-response') return 'loss';
@@ -100,7 +101,7 @@ export function describeFailure({ story, failure }: RunResult): string {
   ].join('\n');
 }
 
-/** The values that the message of a Vitest assertion has shortened. The runner shows a diff only for the first bug. */
+/** Describes the values that Vitest has truncated in an assertion message. The runner shows a diff only for the first bug. */
 function describeValues(error: unknown): string[] {
   const { actual, expected } = Object(error) as { actual?: unknown; expected?: unknown };
   if (expected === undefined || !/…|\[ Array\(/.test(messageOf(error))) return [];
@@ -125,6 +126,6 @@ function shorten(lines: readonly string[], count: number): readonly string[] {
 
 export function messageOf(error: unknown): string {
   const { message } = Object(error) as { message?: unknown };
-  // The assertions of Jest have colours.
+  // Remove the ANSI colours from Jest's assertion messages.
   return String(message || error).replaceAll(/\u001b\[\d+m/g, '');
 }

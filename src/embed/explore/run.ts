@@ -22,17 +22,17 @@ import type { Baseline, FaultHooks, Stage } from './stage.ts';
 import { errorIn, type StoryLine, Trace } from './trace.ts';
 
 const pollMs = 5;
-/** A client needs this long to send its next request, also after a commit. */
+/** Minimum silence before the services count as idle. A client needs this long to send its next request, even after a commit. */
 const minQuietMs = 20;
 const defaultQuietMs = 100;
-/** A commit or a fetch that the run without faults lets us expect may take this long. */
+/** How long to wait for a commit or fetch that is expected from the run without faults. */
 const evidenceMs = 1_000;
-/** A service that writes by a timer is never silent. */
+/** Limits the wait for silence, because a service that writes on a timer is never silent. */
 const maxSettleMs = 3_000;
 const quickPatienceMs = 2_000;
 /** Longer than the backoffs of all tested clients. */
 const fullPatienceMs = 12_000;
-/** A member learns with its next heartbeat that its session has expired. */
+/** Extra time for a member to learn from its next heartbeat that its session has expired. */
 const heartbeatMs = 4_000;
 const longestFetchMs = 600;
 const maxCrashes = 3;
@@ -43,9 +43,12 @@ export interface Trial {
   /** Undefined in the first run. */
   readonly baseline?: Baseline | undefined;
   readonly isExactlyOnce: boolean;
-  /** Waits give up soon. That is enough to suspect a bug, but not to report one. */
+  /** True to use short timeouts. They are enough to suspect a bug, but not to report one. */
   readonly isQuick?: boolean;
-  /** `produce` returns only when the services are done. For a test that waits in its own way, and so may not wait for a fault. */
+  /**
+   * True if `produce` returns only when the services are done. For tests that do not use the cluster's waits, and so may not wait for a
+   * fault.
+   */
   readonly waitsInProduce?: boolean;
 }
 
@@ -71,7 +74,7 @@ export interface RunParts extends ResetParts {
   readonly producer: RecordProducer;
 }
 
-/** One run of a test: watches the services, lets one fault act, and decides when a wait of the test may end. */
+/** One run of a test. Watches the services, injects one fault, and decides when the test's waits may end. */
 export class Run implements Stage, RunControl, ExploreRun {
   readonly cluster: DirectCluster;
   readonly trace: Trace;
@@ -136,7 +139,7 @@ export class Run implements Stage, RunControl, ExploreRun {
     await this.#services.add(start);
   }
 
-  /** A process would be started again by its supervisor. So only a crash without a fault, or a crash loop, fails a run. */
+  /** Restarts a crashed service, as a supervisor would. Only a crash without a fault, or a crash loop, fails the run. */
   noteCrash(reason: string): void {
     this.trace.tell(`the service crashes: ${reason}`);
     if (this.#restarting !== undefined || this.#state !== 'running') return;
@@ -148,7 +151,7 @@ export class Run implements Stage, RunControl, ExploreRun {
   // The test's calls
 
   async produce(input: PlacedRecords): Promise<ProducedRecord[]> {
-    // A consumer from before this run may wait in a fetch that the run has not seen.
+    // Wait until earlier fetches have ended. A consumer from before this run may be in a fetch that the run has not seen.
     if (this.#services.isEmpty && (await this.#findConsumingGroups()).length > 0)
       await this.until(() => this.trace.now > this.#startedAt + longestFetchMs, longestFetchMs);
     const { name: topic } = input.topic;
@@ -176,7 +179,7 @@ export class Run implements Stage, RunControl, ExploreRun {
 
   isOverdue(startedAt: number, timeoutMs: number): boolean {
     const { fault, baseline, isQuick } = this.#trial;
-    // After the last commit, no retry or redelivery is left to wait for.
+    // Use a shorter timeout after the last commit, because no retry or redelivery is left to wait for.
     const patienceMs = this.#isCommitted
       ? Math.min(this.#patienceMs, Math.max(maxSettleMs, 2 * (baseline?.durationMs ?? 0)))
       : this.#patienceMs;
@@ -190,7 +193,7 @@ export class Run implements Stage, RunControl, ExploreRun {
   show(topic: string, records: readonly ReadRecord[]): { records: ReadRecord[]; hasSurplus: boolean } {
     if (this.#trial.fault === undefined) return { records: [...records], hasSurplus: false };
     const expected = this.baseline.contents.get(topic) ?? [];
-    // A repeat must not pass for an equal record that belongs to later input.
+    // Expect only the output of the input so far. Otherwise, a duplicate could be mistaken for an equal record that later input causes.
     const expectedSoFar = expected.slice(0, this.baseline.steps[this.#steps.length]?.get(topic));
     const distinct = this.#trial.isExactlyOnce ? [...records] : hideRepeats(records, expectedSoFar);
     const shown = this.#hooks.show?.(distinct, expected) ?? distinct;
@@ -275,7 +278,7 @@ export class Run implements Stage, RunControl, ExploreRun {
     });
   }
 
-  /** A fault that has not happened when the test ends must not hit the final stop. */
+  /** The hooks of the fault. Empty after the test has ended, so that a fault that has not happened yet cannot affect the final stop. */
   get #activeHooks(): FaultHooks {
     return this.#state === 'running' || this.#scripts.size > 0 ? this.#hooks : {};
   }
@@ -304,7 +307,7 @@ export class Run implements Stage, RunControl, ExploreRun {
   #write(received: InterceptedRequest): Outcome {
     const writes = this.trace.noteWrites(received);
     const disturbed = this.#activeHooks.write?.(writes, received);
-    // A service may exit after each failed write. That is a crash loop only if it outlasts the fault.
+    // Raise the crash limit, because a service may exit after each failed write. Only crashes that outlast the fault are a crash loop.
     if (disturbed !== undefined) this.#crashLimit = this.#crashes + maxCrashes;
     return Promise.resolve(disturbed ?? received.serve()).then((response) => {
       for (const write of writes) this.trace.noteWritten(received, write, errorIn(response));
@@ -372,7 +375,7 @@ export class Run implements Stage, RunControl, ExploreRun {
   }
 
   async untilBack(since = this.#expiredAt): Promise<void> {
-    // A consumer that is no group member may fetch only when there is something new.
+    // Without groups, committed input also counts as reading. A consumer outside a group may fetch only when there are new records.
     const isReading = async () => this.trace.fetchedAt > since || (this.baseline.groups === 0 && (await this.#hasCommittedAll()));
     const isBack = async () => (await isReading()) && (await this.#findConsumingGroups()).length >= this.#groups;
     const waitMs = this.#patienceMs + heartbeatMs;
@@ -391,18 +394,18 @@ export class Run implements Stage, RunControl, ExploreRun {
       this.trace.tell('the service starts again');
       await this.#services.startAgain().catch((error) => this.#fail('stopped', error));
     };
-    // A crash may have begun a restart already. The fault then ends with that one.
+    // If a crash has already begun a restart, end the fault now and reuse that restart.
     if (this.#restarting !== undefined) afterStop?.();
     const startedAt = this.trace.now;
     this.#restarting ??= restart().finally(() => (this.#restarting = undefined));
     return this.#restarting.then(() => this.untilBack(startedAt));
   }
 
-  /** Stops the services, and does at once what timeouts would do later: it ends their sessions and transactions. */
+  /** Stops the services. Then ends their sessions and transactions at once, instead of waiting for the timeouts. */
   async #stop(how: 'stop' | 'kill'): Promise<void> {
     const { brokers, clients } = this.#parts;
     for (const error of await this.#services.stop(how)) {
-      // After a fault, the last commit of a correct service may fail.
+      // Ignore stop errors in a run with a fault, because the last commit of a correct service may then fail.
       if (this.#trial.fault === undefined) this.#fail('test', error);
       else this.trace.tell(`its stop function throws: ${String((error as Error)?.message ?? error).split('\n')[0]}`);
     }
@@ -440,7 +443,7 @@ export class Run implements Stage, RunControl, ExploreRun {
     while (this.#failure === undefined && !(await this.isSettled())) await sleep(this.cluster.clock, pollMs);
   }
 
-  /** Prefers evidence to silence: the services have fetched all input, and have committed it. */
+  /** Whether the services are idle. The best evidence is that they have fetched and committed all input. Silence is the fallback. */
   async #isIdle(): Promise<boolean> {
     const { now, activeAt, deliveredAt, positions } = this.trace;
     const { baseline } = this.#trial;

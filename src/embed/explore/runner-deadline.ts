@@ -8,8 +8,9 @@ interface JestState {
 }
 
 /**
- * Finds out when Vitest or Jest gives up on the current test. Their timeout would replace the story, so `explore` ends before it.
- * `endsAt` is in milliseconds since 1970. Neither has an API for this. Returns undefined in other runners, and if their internals have changed.
+ * Finds out when Vitest or Jest times out the current test. `explore` ends earlier, because the timeout error would replace the story.
+ * `endsAt` is in milliseconds since 1970. Neither runner has an API for this. Returns undefined in other runners, or if the internals have
+ * changed.
  */
 export function findRunnerDeadline(): { readonly endsAt: number; readonly advice: string } | undefined {
   const globals = globalThis as unknown as Record<string | symbol, unknown>;

@@ -69,7 +69,7 @@ test('a story shows the values that the message of an assertion has shortened', 
   expect(String(result)).toContain('  expected: [ 1, 2 ]\n  actual: [ 1, 2, 2 ]');
 });
 
-test('with exactly once, a response gets lost, and the input has no duplicates', () => {
+test('with exactly-once, the search tries a lost response, but no duplicate input', () => {
   const { summary } = search(() => false, { guarantee: 'exactly-once' }) as { summary: string };
 
   expect([summary.includes('lost-response:invoices#1'), summary.includes('duplicate')]).toEqual([true, false]);
@@ -85,7 +85,7 @@ test.each([
   });
 });
 
-test('a test that begins to fail whatever happens blames no fault', () => {
+test('no fault is blamed if a test begins to fail with and without faults', () => {
   expect(search((_fault, _trial, run) => run > 3 && { failure })).toMatchObject({
     faults: [],
     message: expect.stringContaining('now fails without'),
@@ -127,7 +127,7 @@ test.each([
   });
 });
 
-test('a test that has not waited for a fault gets a run in which produce waits for it', () => {
+test('if a test has not waited for a fault, it runs again with a produce() that waits for the fault', () => {
   const result = search((fault, { waitsInProduce }) => fault !== undefined && !waitsInProduce && { failure, hasWaited: false });
 
   expect(result).toMatchObject({ survived: expect.arrayContaining(['duplicate:orders#1']), notTried: [] });

@@ -32,7 +32,7 @@ export class Search {
   /** @throws ExploreError */
   *trials(): Trials<Exploration> {
     const first = yield* this.#runWithoutFaults(undefined, 'The test fails without faults, so nothing was explored.');
-    // A test that is not repeatable would fail with every fault.
+    // Run again without faults, because a test that is not repeatable would fail with every fault.
     const second = yield* this.#runWithoutFaults(
       first,
       `The test passes once, but fails when it runs again without faults. ${repeatAdvice}`,
@@ -54,7 +54,7 @@ export class Search {
     return { ...result, summary: summarize(result, this.#crashes) };
   }
 
-  /** The error for a search that has to end early. It has the bugs that are known or suspected. */
+  /** Creates the error for a search that has to end early. The error lists the known and suspected bugs. */
   interrupt(reason: string): ExploreError {
     const bugs = [...this.#bugs, ...(this.#suspect === undefined ? [] : [this.#suspect])];
     if (bugs.length > 0)
@@ -94,7 +94,10 @@ export class Search {
     });
   }
 
-  /** Blames the service only if it fails again with long timeouts, passes again without the fault, and keeps failing with it. */
+  /**
+   * Tries one fault. Blames the service only if the test fails again with long timeouts, passes again without the fault, and keeps failing
+   * with the fault.
+   */
   *#try(trial: Trial & { fault: PlannedFault; baseline: Baseline }): Trials<'survived' | 'failed' | { reason: string }> {
     const { fault, baseline } = trial;
     const notHappened = { reason: 'it did not happen in this run' };
@@ -116,7 +119,8 @@ export class Search {
         : 'survived';
     yield* this.#runWithoutFaults(baseline, `The test has passed without faults, but now fails without them. ${repeatAdvice}`);
     if (!full.hasHappened) return { reason: 'the test failed before the fault happened' };
-    // A flaky test fails twice in a row with one of many faults. A timeout is slow to repeat, and has already had much time.
+    // Repeat three times, because among many faults a flaky test will fail twice in a row. Repeat a timeout only once: it is slow, and has
+    // already had much time.
     for (let left = full.failure.type === 'test' && !isTimeout(full.failure.error) ? 3 : 1; left > 0; left--) {
       const again = yield { ...trial, isQuick: true, waitsInProduce: !quick.hasWaited };
       if (again.failure === undefined) return { reason: 'the test failed only in some of the runs with it' };

@@ -7,7 +7,7 @@ type Start = Parameters<ExploreRun['start']>[0];
 const startTimeoutMs = 60_000;
 const stopTimeoutMs = 20_000;
 
-/** A service still runs, so that no further run would mean anything. */
+/** A service has not stopped, so further runs would be meaningless. */
 export class StuckServiceError extends Error {}
 
 /** The services that a test has started in one run. */

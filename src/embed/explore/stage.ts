@@ -4,7 +4,7 @@ import type { PlacedRecords, ProducedRecord } from '../produce-records.ts';
 import type { ReadRecord } from '../record.ts';
 import type { Commit, Delivery, Trace, Write } from './trace.ts';
 
-/** What the runs without faults have shown. It decides which faults exist, and how long the other runs wait. */
+/** The observations from the runs without faults. They decide which faults exist, and how long the other runs wait. */
 export interface Baseline {
   /** The partition of each record that the test has produced, by topic. */
   readonly inputs: ReadonlyMap<string, readonly string[]>;
@@ -22,23 +22,26 @@ export interface Baseline {
   readonly durationMs: number;
 }
 
-/** A run, as its fault uses it. */
+/** The interface through which a fault controls its run. */
 export interface Stage {
   readonly cluster: DirectCluster;
   readonly trace: Trace;
   readonly baseline: Baseline;
-  /** How long the services must be silent to count as done, if no commit says so. */
+  /** How long the services must be silent to count as done, if no commit shows that they are. */
   readonly quietMs: number;
   readonly isTestWaiting: boolean;
   /** Runs the script of the fault. The waits of the test neither end nor time out meanwhile. The promise never rejects. */
   play(script: () => Promise<unknown>): Promise<void>;
-  /** Notes that the fault has happened. @param text its line in the story. With a comma at the start, it continues the last line */
+  /** Notes that the fault has happened. @param text the fault's line in the story. Text that starts with a comma continues the last line */
   happen(text: string): void;
   /** Waits for a condition, but no longer than `maxMs`. @returns whether it holds */
   until(condition: () => boolean | Promise<boolean>, maxMs: number): Promise<boolean>;
   /** Waits until the services have handled all their records, as far as the brokers can tell. */
   untilIdle(): Promise<void>;
-  /** Removes the members that own a partition from their groups, as the coordinator does when a session expires. @returns false without one */
+  /**
+   * Removes the members that own a partition from their groups, as the coordinator does when a session expires. @returns false if no member
+   * owns it
+   */
   expireSessions(partition: string): Promise<boolean>;
   /** Waits until the services consume again. If they do not, the run fails. */
   untilBack(): Promise<void>;
@@ -50,7 +53,7 @@ export interface Stage {
 
 /** The points at which a fault can act. */
 export interface FaultHooks {
-  /** Writes the records of the test instead. @param before how many records the test has already written to this topic */
+  /** Replaces the normal write of the test's records. @param before how many records the test has already written to this topic */
   produce?(input: PlacedRecords, before: number): Promise<ProducedRecord[]>;
   /** Called before a consumer gets records. */
   deliver?(delivery: Delivery): Promise<'withhold' | undefined>;

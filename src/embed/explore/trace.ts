@@ -70,7 +70,10 @@ export class Trace {
   readonly #groupsOfClients = new Map<string, Set<string>>();
   readonly #lastCommits = new Map<string, string>();
   readonly #deliveredUntil = new Map<string, number>();
-  /** Connections and topics that were written before any record was delivered. Such a write comes from the test, not from a handler. */
+  /**
+   * The connections that wrote, and the topics that were written, before any record was delivered. Such writes come from the test, not from
+   * a handler.
+   */
   readonly #ofTest = new Set<object | string>();
 
   constructor(cluster: DirectCluster) {
@@ -87,7 +90,7 @@ export class Trace {
     else if (this.story.length < maxStoryLines) this.story.push({ text, isFault, count: 1 });
   }
 
-  /** The group of a client, which users know better than its id. */
+  /** Names a client by its group, which users know better than the client id. */
   actorOf({ clientId }: InterceptedRequest): string {
     const groups = this.#groupsOfClients.get(clientId ?? '') ?? this.groups;
     return groups.size === 1 ? [...groups][0]! : 'the service';
@@ -114,7 +117,7 @@ export class Trace {
         const from = this.#fetchOffsets.get(connection)?.get(partition);
         if (!records?.length) return [];
         this.#logStartOffsets.set(partition, logStartOffset);
-        // A consumer from before this run has not listed its offset again.
+        // `from` is unknown for a consumer from before this run, because it has not sent its fetch offset again.
         return { partition, from: Math.max(0, Number((from ?? 0n) - logStartOffset)), until: Number(highWatermark - logStartOffset) };
       }),
     );
@@ -176,7 +179,7 @@ export class Trace {
     );
   }
 
-  /** Some clients repeat their last commit regularly. That is no activity. */
+  /** Notes commits. A repeat of the last commit does not count as activity, because some clients repeat it regularly. */
   noteCommits(received: InterceptedRequest, commits: readonly Commit[], error: string | undefined): void {
     const { groupId } = received.request as { groupId: string };
     this.groups.add(groupId);
@@ -190,8 +193,8 @@ export class Trace {
   }
 
   /**
-   * Lets a group count as having committed its first position, as one that has run before. Otherwise, a correct consumer that starts at
-   * the latest offset would skip records after a restart.
+   * Fills in a missing committed offset with the group's first fetch position, as if the group had run before. Otherwise, a correct
+   * consumer that starts at the latest offset would skip records after a restart.
    */
   withFirstPositions({ clientId, request }: InterceptedRequest, response: OffsetFetchResponse): OffsetFetchResponse {
     const complete = <Topic extends OffsetFetchResponse['topics'][number]>(group: string, topics: readonly Topic[]): Topic[] => {
@@ -233,7 +236,7 @@ export function contentOf(key: Uint8Array | null, value: Uint8Array | null): str
   return JSON.stringify([key, value].map((bytes) => bytes && Buffer.from(bytes).toString('latin1')));
 }
 
-/** The broker rejects a batch that cannot be read. */
+/** Returns the key and value of each record. Empty for an unreadable batch, which the broker rejects anyway. */
 function contentsOf(records: Buffer | null): string[] {
   try {
     return [...batchesIn(records!)].flatMap((batch) => Array.from(batch.records(), ({ key, value }) => contentOf(key, value)));

@@ -87,7 +87,7 @@ export class ClusterSecurity {
         'ssl.truststore.certificates': this.#authority.certificate,
         'ssl.client.auth': this.#options.login === 'certificate' ? 'required' : 'requested',
         'ssl.principal.mapping.rules': 'RULE:^CN=([^,]+)$/$1/,DEFAULT',
-        // The advertised host may be behind a port mapping, where the brokers cannot verify it.
+        // Skip hostname verification between brokers, because the advertised host may be behind a port mapping.
         'ssl.endpoint.identification.algorithm': '',
       });
     if (this.#usesSasl)

@@ -7,7 +7,7 @@ import { type Acl, aclKey, hasOtherPassword } from '#security';
 import type { DirectCluster } from '../direct-cluster.ts';
 
 /**
- * Removes all client quotas, all users who are not in the description or have another password, and all other ACLs.
+ * Removes all client quotas, and all users and ACLs that are not in the description. Also removes users whose password differs from it.
  * @throws KafkaError
  */
 export async function removeOtherAccess(cluster: DirectCluster, { users, acls }: Description): Promise<void> {

@@ -9,7 +9,7 @@ import { warn } from '../warn.ts';
 const problem = 'the data is from a secure cluster, but everybody';
 
 /**
- * Keeps the data from other machines. Passwords are not enough, because a test cluster also accepts unsigned tokens.
+ * Refuses a `host` that lets other machines read the data. Passwords are not enough, because a test cluster also accepts unsigned tokens.
  * @throws OptionError
  */
 export function refuseOtherMachines({ host, security }: ClusterOptions): void {
@@ -17,7 +17,7 @@ export function refuseOtherMachines({ host, security }: ClusterOptions): void {
     throw new OptionError('host', host, `${problem} could read it here`, "Remove host, or set security.login to 'certificate'");
 }
 
-/** Refuses or warns if such a restore has written one of the directories, now or earlier. @throws OptionError */
+/** Refuses or warns if a data directory was ever restored from the backup of a secure cluster. @throws OptionError */
 export function checkRestoredData(directories: readonly DataDirectory[], options: ClusterOptions): void {
   const isFromSecureCluster = directories.some(({ disk, path }) => disk.stat(`${path}/${ownFiles.restoredSecureCluster}`) !== undefined);
   if (!isFromSecureCluster || options.security?.login === 'certificate') return;

@@ -14,7 +14,7 @@ export interface SecurityOptions {
   readonly acls?: readonly AclOptions[];
 }
 
-/** `readSetUp` checks the users and ACLs. */
+/** Validates the `security` option, except for the users and ACLs, which `readSetUp` checks. */
 export const securityOptionsRule = options<SecurityOptions>(
   { tls: flag, users: checkedElsewhere, login: oneOf('password', 'certificate'), acls: checkedElsewhere },
   ({ tls, login }) => {

@@ -97,7 +97,7 @@ describe('a cluster with TLS, users and ACLs', () => {
   });
 });
 
-test('users log in with certificates if login is certificate', async () => {
+test('users log in with certificates if security.login is set to certificate', async () => {
   await using cluster = await startCluster({
     topics: ['orders'],
     security: {

@@ -53,7 +53,7 @@ export class Claim {
   /** Resolves when all handlers have ended, and the jobs are acknowledged or their locks are lost. */
   async work(jobs: readonly Job[], handler: JobHandler): Promise<void> {
     this.#watchLock();
-    // A handler can stop the worker, which must then find the signals of all jobs.
+    // Register all signals before the first handler runs, because a handler can stop the worker, which must then abort all jobs.
     const runs = jobs.map((job) => ({ job, controller: new AbortController() }));
     for (const { controller } of runs) this.#running.add(controller);
     for (const { job, controller } of runs) void this.#run(job, handler, controller);

@@ -284,7 +284,7 @@ describe('large integers in the HTTP client', () => {
   });
 });
 
-test('the client names an argument of the wrong type', async () => {
+test('the error of the HTTP client names the argument that has the wrong type', async () => {
   expect(() => createClient(undefined as never)).toThrow('"addresses" must be a URL such as http://localhost:8080, not undefined');
   await expect(createClient('localhost:1').writeRecords('orders' as never)).rejects.toThrow('writeRecords(): "input" must be an object');
 });

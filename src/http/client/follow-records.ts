@@ -4,7 +4,7 @@ import { fromJson } from './from-json.ts';
 import type { Input, RequestOptions, Requests, RouteCall } from './requests.ts';
 import { wait } from './wait.ts';
 
-/** Maximum part of a response that is parsed at once, so that a page can respond to its user in between. */
+/** Maximum number of response bytes to parse at once, so that a web page stays responsive. */
 const maxPartBytes = 64 * 1024;
 
 /** Progress of a search. */

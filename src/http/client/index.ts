@@ -44,7 +44,8 @@ export function createClient(addresses: Address | readonly Address[], options: C
 function createMethod(requests: Requests, name: string, call: RouteCall) {
   if (call.result === 'records')
     return (input: Input = {}, options?: RequestOptions) => followRecords(requests, call, checkInput(name, input), options);
-  // Elsewhere, the server sends large integers as strings, and a large number is a floating-point value such as a quota.
+  // Only responses with records need bigints. In other responses, large integers are strings, and a large number is a floating-point value
+  // such as a quota.
   const hasRecords = /\/(records|claims)$/.test(call.path);
   return async (input: Input = {}, options?: RequestOptions): Promise<unknown> => {
     const response = await requests.send(call, checkInput(name, input), options);
@@ -53,7 +54,10 @@ function createMethod(requests: Requests, name: string, call: RouteCall) {
   };
 }
 
-/** The server checks the fields of the input. It cannot explain an input that has no fields, such as the name of a topic alone. */
+/**
+ * Checks that the input is an object. The server checks its fields, but cannot give a useful error for other input, such as a bare topic
+ * name.
+ */
 function checkInput(method: string, input: Input): Input {
   if (typeof input === 'object' && input !== null && !Array.isArray(input)) return input;
   throw new TypeError(`${method}(): "input" must be an object with named fields, such as { topic: 'orders' }`);

@@ -156,8 +156,8 @@ function encodeSegment(name: string, value: unknown): string {
 
 /**
  * Finds out whether a request has failed because the server does not allow the origin of this web page (CORS). A browser reports that like
- * a lost connection. But every page may read the status of `HEAD /healthz`, which is 403 in this case. The error page of a proxy is
- * not readable, so an outage behind a proxy remains an outage.
+ * a lost connection. But every page may read the status of `HEAD /healthz`, which is 403 in this case. A proxy's error page is not
+ * readable, so an outage behind a proxy is not mistaken for a CORS error.
  * @returns undefined outside a browser, and if the server is down or allows the origin
  */
 async function findRefusedOrigin(

@@ -23,7 +23,7 @@ function stringify(body: unknown, records: ReadonlySet<unknown>, formatBigint: (
   /** The objects and arrays inside the values of records. */
   const valueParts = new Set<unknown>();
   return JSON.stringify(body, function (this: Readonly<Record<string, unknown>>, name: string, value: unknown) {
-    // `value` is the result of toJSON, which a Buffer has, too.
+    // Read the original from `this`, because `value` is already the result of toJSON, and a Buffer has that method too.
     const bytes = bytesOf(this[name]);
     if (bytes !== undefined) return { base64: toBase64(bytes) };
     const isInValue = valueParts.has(this) || (records.has(this) && (name === 'value' || (name === 'key' && isJsonKey(this))));
@@ -35,7 +35,7 @@ function stringify(body: unknown, records: ReadonlySet<unknown>, formatBigint: (
   });
 }
 
-/** Other keys are text, so a bigint becomes a string. */
+/** Whether the key of a record is JSON. Other keys are text, so a bigint in them becomes a string. */
 function isJsonKey({ key, keySchema }: Readonly<Record<string, unknown>>): boolean {
   return typeof key === 'object' || keySchema !== undefined;
 }
@@ -49,7 +49,7 @@ export function toBase64(bytes: Uint8Array): string {
 
 function bytesOf(value: unknown): Uint8Array | undefined {
   if (typeof value !== 'object' || value === null) return undefined;
-  // Not instanceof, because the value may belong to another window or test environment.
+  // Avoid instanceof, because the value may belong to another window or test environment.
   const type = Object.prototype.toString.call(value);
   if (type === '[object Uint8Array]') return value as Uint8Array;
   return type === '[object ArrayBuffer]' ? new Uint8Array(value as ArrayBuffer) : undefined;

@@ -56,7 +56,7 @@ async function stop(worker: AsyncDisposable): Promise<void> {
   await Promise.all([worker[Symbol.asyncDispose](), pass(1_000)]);
 }
 
-test('one request accepts, releases, delays and rejects the jobs of a claim, as their handlers have ended', async () => {
+test('one request accepts, releases, delays or rejects each job of a claim, depending on how its handler has ended', async () => {
   const queue = queueOf(4);
   const thrown = [undefined, new Error('down'), new RetryJobError('busy', { delayMs: 1_500 }), new RejectJobError('invalid')];
   const handler = async ({ offset }: Job) => {
@@ -75,7 +75,7 @@ test('one request accepts, releases, delays and rejects the jobs of a claim, as 
   expect(queue.sent[0]!.url.pathname).toBe('/v1/groups/orders/claims');
 });
 
-test('a long job keeps its lock, and neither delays the acknowledgement of others nor takes their slots', async () => {
+test('a long job keeps its lock, and neither delays the acknowledgement of other jobs nor takes their slots', async () => {
   const queue = queueOf(5);
 
   const worker = queue.work(({ offset }) => sleep(offset === 0 ? 35_000 : 100), { concurrency: 3 });
@@ -130,7 +130,7 @@ test.each([
   expect(queue.bodiesOf('acknowledge').at(-1)).toEqual({ claim: 'c0+', type: 'accept', except: [] });
 });
 
-test('a job is released without its delay if the server has no delays', async () => {
+test('a job is released without its delay if the server does not support delays', async () => {
   const queue = queueOf(1, ({ body }) => (JSON.stringify(body).includes('delayMs') ? problem(501, 'UNSUPPORTED_VERSION') : undefined));
 
   const worker = queue.work(() => Promise.reject(new RetryJobError('busy', { delayMs: 5 })));
@@ -180,7 +180,7 @@ test('a worker with an aborted signal sends no request', async () => {
   expect(queue.sent).toEqual([]);
 });
 
-test('an error of onError ends the worker', async () => {
+test('the worker stops if onError throws', async () => {
   const onError = (error: unknown) => {
     throw error;
   };
@@ -190,7 +190,7 @@ test('an error of onError ends the worker', async () => {
   await expect(worker.done).rejects.toThrow('disk full');
 });
 
-test('work() and RetryJobError name an invalid argument', () => {
+test('the errors of work() and RetryJobError name the invalid argument', () => {
   const { work } = queueOf(0);
 
   expect(() => work(undefined as never)).toThrow('work() needs a topic and a function');

@@ -10,7 +10,7 @@ const maxClaimRecords = 1_000;
 const claimWaitSeconds = 20;
 /** A broker that has not answered after this time is hung. The next request goes to another address. */
 const claimTimeoutMs = (claimWaitSeconds + 15) * 1_000;
-/** At a stop, a response with jobs may be on its way. If the worker did not wait for it, the jobs would stay locked. */
+/** How long a stopping worker waits for a pending claim response. Without this wait, the jobs in that response would stay locked. */
 const lastClaimMs = 500;
 const retryDelays = { initialMs: 100, maxMs: 5_000 };
 
@@ -22,8 +22,8 @@ export interface WorkOptions<Value = unknown> {
   /** Stops the worker, like {@link QueueWorker.stop}. */
   readonly signal?: AbortSignal;
   /**
-   * Called for errors that the worker survives: those of the handler, with the job, and failed requests and lost locks, without one. If it
-   * throws, the worker stops with that error. Default: logs to the console.
+   * Called for errors that the worker survives. An error of the handler comes with its job. Failed requests and lost locks come without a
+   * job. If this function throws, the worker stops with that error. Default: logs to the console.
    */
   readonly onError?: (error: unknown, job?: Job<Value>) => void;
 }
@@ -77,7 +77,7 @@ export function work(api: Api, topic: string, handler: JobHandler, options: Work
     }
   }
 
-  /** Claims only as many jobs as can start at once. A job that waited here could not go to an idle worker. */
+  /** Claims only as many jobs as can start at once. A job that waited in this worker would be unavailable to idle workers. */
   async function claimJobs(): Promise<void> {
     const input = { group, topic, limit: Math.min(freeSlots(), maxClaimRecords), wait: claimWaitSeconds };
     const claimed = await withTimeout(claimTimeoutMs, claiming.signal, (options) => api.claimRecords(input, options));

@@ -38,7 +38,7 @@ describe('the brokers of `up` and startCluster()', () => {
     };
   });
 
-  test('a broker can be slowed down and isolated, and the other keys stay the same', async () => {
+  test('a broker can be slowed down and isolated, and faults that the request omits stay unchanged', async () => {
     const listener = listen(controls);
 
     await send(listener, 'PUT', '/v1/faults/2', { delayMs: 200 });
@@ -55,7 +55,7 @@ describe('the brokers of `up` and startCluster()', () => {
     { state: 'stopped' },
     { state: 'paused' },
     { isolated: true },
-  ])('the last broker that responds rejects %j, because nothing could undo it', async (change) => {
+  ])('the last responding broker rejects the fault %j, because no broker would be left to undo it', async (change) => {
     brokers.set(1, { ...healthy, state: 'stopped' });
 
     expect(await send(listen(controls), 'PUT', '/v1/faults/2', change)).toMatchObject({ status: 409, body: { code: 'LAST_BROKER' } });

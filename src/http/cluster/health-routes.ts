@@ -12,7 +12,10 @@ import { notReadyError, type RouteContext, waitUntilReady } from '../route/conte
 import { jsonRoute, type Route } from '../route/route.ts';
 import { nullable, oneOf, text } from '../route/schemas.ts';
 
-/** Kubernetes gives a probe 1 s by default. A broker that has not answered by then is reported by the next request. */
+/**
+ * How long a probe waits for other brokers. Kubernetes gives a probe 1 s by default. If a broker has not answered in time, the next request
+ * reports it.
+ */
 const probeWaitMs = 200;
 const maxWaitMs = 600_000;
 const pollIntervalMs = 100;
@@ -51,7 +54,8 @@ export const healthRoutes: readonly Route[] = [
     worksWithoutController: true,
     async handle(_, context) {
       const { cluster, broker, server } = context;
-      // A broker that has restarted alone serves no requests, and may not know the ACLs yet.
+      // If this broker is not ready, read its own health. A broker that has restarted alone serves no requests, and may not know the ACLs
+      // yet.
       const own = server.readiness().ready ? [] : ((await broker?.readHealth(probeWaitMs))?.problems ?? []);
       const isAlone = own.some(({ kind }) => kind === 'no-controller');
       if (!isAlone) await waitUntilReady(context);

@@ -64,7 +64,10 @@ export const historyRoute: Route = jsonRoute({
   },
 });
 
-/** Gives the samples of all brokers the same timestamps. Reports contain ages, so the clocks of the brokers may differ. */
+/**
+ * Aligns the samples of all brokers to the same timestamps. Reports contain ages instead of times, so clock skew between brokers does not
+ * matter.
+ */
 export function alignHistories(reports: readonly { broker: number; result: HistoryReport }[], now: number, periodMs: number) {
   const start = now - Math.min(periodMs, Math.max(0, ...reports.map(({ result }) => result.startAgesMs[0] ?? 0)));
   const timestamps: number[] = [];

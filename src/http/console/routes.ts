@@ -42,7 +42,7 @@ interface ServedFile extends ConsoleFile {
 let files: Promise<ReadonlyMap<string, ServedFile>> | undefined;
 
 function loadFiles(): Promise<ReadonlyMap<string, ServedFile>> {
-  // In the bundle, this module contains all files. Clients of the API do not need it.
+  // Import lazily: in the bundle, this module contains all console files, which API clients do not need.
   files ??= import('./files.ts').then(({ loadConsoleFiles }) => loadConsoleFiles()).then((loaded) => new Map(Object.entries(loaded)));
   return files;
 }

@@ -31,8 +31,8 @@ export const entryPointRoutes: readonly Route[] = [
 const redirectScript = `location.replace(location.origin + location.pathname.replace(/\\/?$/, '/console/'))`;
 
 /**
- * Sends a browser to the console. Some proxies forward both `/kafka` and `/kafka/` as `/`, and do not name their path. No redirect fits both
- * addresses, so a script decides.
+ * Redirects a browser to the console. Some proxies forward both `/kafka` and `/kafka/` as `/`, and do not name their path. No HTTP redirect
+ * fits both addresses, so a script in the page chooses the target.
  */
 function openConsole(request: FastifyRequest, reply: FastifyReply): FastifyReply {
   const { headers } = request;

@@ -38,7 +38,7 @@ export function documentationRoutes(routes: () => readonly Route[]): Route[] {
       summary: 'This page',
       async handle(_, { clock }, request, reply) {
         document();
-        // Other requests run between the two slow steps.
+        // Pause, so that other requests can run between the two slow steps.
         await clock.scheduler.pause();
         return sendPage(request, reply, routesPage());
       },

@@ -25,7 +25,7 @@ export function httpProblemOfPartition(view: ClusterView, key: PartitionKey, err
     return new HttpProblem(404, 'UNKNOWN_TOPIC_OR_PARTITION', 'The topic was deleted during the request.');
   if (isValidationPostponed(error)) return new HttpProblem(503, 'SCHEMA_REGISTRY_FAILED', error.message);
   const partition = topic?.partitions[key.partition];
-  // A leader gives its own reason if it refuses records for a while, for example during a restore.
+  // Keep the leader's own reason if it refuses records for a while, for example during a restore.
   if (error.errorName === 'NOT_ENOUGH_REPLICAS' && partition !== undefined && hasEnoughReplicas(view, topic!, partition))
     return new HttpProblem(503, error.errorName, `${asSentence(error.message)} ${retryAdvice}`);
   const reason = partition && explainUnavailability(view, `${topic!.name}-${key.partition}`, partition.leader, error);

@@ -9,15 +9,15 @@ const newTopicTimeoutMs = 2_000;
 const newTopicErrors: ReadonlySet<ErrorName> = new Set<ErrorName>(['LEADER_NOT_AVAILABLE', 'UNKNOWN_TOPIC_OR_PARTITION']);
 
 export interface GatewayClusterOptions extends RemoteClusterOptions {
-  /** Called before each request. @throws KafkaError SASL_AUTHENTICATION_FAILED if the login of this cluster is no longer valid */
+  /** Called before each request. @throws KafkaError SASL_AUTHENTICATION_FAILED if the login that this object uses is no longer valid */
   readonly confirmLogin?: () => Promise<void>;
-  /** Called when the cluster rejects the login of this cluster. Returns the error for the client. */
+  /** Called when the Kafka cluster rejects the login that this object uses. Returns the error for the client. */
   readonly onRejectedLogin: (reason: KafkaError) => KafkaError;
 }
 
 /**
- * Sends the requests of HTTP clients with the same login to a Kafka cluster. The brokers authorize them. Unlike our brokers, Apache Kafka
- * responds before all brokers know a change of a topic, so this class waits for that.
+ * Sends the requests of all HTTP clients that share a login to a Kafka cluster, whose brokers authorize them. Unlike our brokers, Apache
+ * Kafka responds before all brokers know about a topic change. So this class waits until they do.
  */
 export class GatewayCluster extends RemoteCluster {
   /** True after the connections of the login were closed. */
@@ -46,8 +46,8 @@ export class GatewayCluster extends RemoteCluster {
   }
 
   /**
-   * Waits until the topics exist that a Metadata request creates automatically. Apache Kafka responds before they exist, with the same
-   * error as for topics that it does not create.
+   * Waits for the topics that a Metadata request auto-creates. Apache Kafka responds before they exist, with the same error as for topics
+   * that it does not create.
    */
   async #awaitNewTopics({ topics, allowAutoTopicCreation }: MetadataRequestInput, response: MetadataResponse): Promise<MetadataResponse> {
     if (topics === null || allowAutoTopicCreation === false) return response;

@@ -58,7 +58,7 @@ export async function untilKnownToBrokers(cluster: Cluster, brokers: readonly nu
   async function isKnownTo(broker: number, timeoutMs: number): Promise<boolean> {
     try {
       const { topics } = await cluster.send(broker, metadata, request, { timeoutMs, channel: metadata.name });
-      // The client may have CREATE, but not DESCRIBE on the topic.
+      // Count an authorization error as done, because the client may have CREATE but not DESCRIBE on the topic.
       return topics.every((topic) => topic.errorCode === 'TOPIC_AUTHORIZATION_FAILED' || (changes.get(topic.name ?? '')?.(topic) ?? true));
     } catch (error) {
       // Do not wait for a broker that does not respond. It gets the latest metadata before it serves clients again.

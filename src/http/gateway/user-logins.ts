@@ -18,13 +18,14 @@ import { findRejectedLogin, GatewayCluster } from './gateway-cluster.ts';
 const maxLogins = 1_000;
 const maxIdleMs = 300_000;
 const sweepIntervalMs = 30_000;
-/** Time for which a rejected login is not sent to the cluster again. Failed logins delay the other logins of the user. */
+/** How long a rejected login is not sent to the cluster again, because failed logins delay the user's other logins. */
 const rejectedLoginMs = 1_000;
 /** Maximum number of new logins that the cluster verifies at the same time. */
 const maxPendingLogins = 32;
 /**
- * The same for one user name. A broker sees all clients of a gateway at one address, and has one queue for their logins as this user. This
- * limit keeps that queue short. Logins wait in the gateway instead, which knows their addresses and lets them take turns.
+ * Maximum number of concurrent verifications for one user name. A broker sees all clients of a gateway at one address, so it has one queue
+ * for their logins as this user. This limit keeps that queue short. Logins wait in the gateway instead, which knows the client addresses
+ * and serves them in turn.
  */
 const maxPendingLoginsOfUser = 2;
 /** The cluster verifies a login again after this time, because Apache Kafka keeps the connections of a removed user open. */
@@ -271,15 +272,15 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
 }
 
 /**
- * Returns the user of a token. The cluster verifies the token before this name is used. A token that is not a JWT does not show its
- * user, so each one counts as another user.
+ * Returns the user of a token. The cluster verifies the token before this name is used. A token that is not a JWT does not show its user,
+ * so each such token counts as a separate user.
  */
 function userOfToken(token: string): string {
   const { sub } = claimsOf(token);
   return typeof sub === 'string' ? sub : `token ${hash('sha256', token)}`;
 }
 
-/** Returns when a token expires, in milliseconds since 1970. Only the cluster knows when a token expires that is not a JWT. */
+/** Returns when a token expires, in milliseconds since 1970. If the token is not a JWT, only the cluster knows its expiry. */
 function expiryOfToken(token: string): number {
   const { exp } = claimsOf(token);
   return typeof exp === 'number' ? exp * 1000 : Number.POSITIVE_INFINITY;

@@ -29,7 +29,7 @@ import { decodeClaim, encodeClaim, maxClaimLength } from './claim-token.ts';
 
 const defaultRecords = 100;
 const maxFetchBytes = 1024 * 1024;
-/** Decoded JSON can be far larger than its bytes. After this length, the other records of a claim are not decoded. */
+/** Maximum length of decoded JSON per claim, because it can be far larger than the bytes. Further records of the claim are not decoded. */
 const maxDecodedLength = 16 * 1024 * 1024;
 const maxWaitMs = 60_000;
 
@@ -243,7 +243,7 @@ function checkAreClaimed(records: readonly { topic: string; partition: number; o
     );
 }
 
-/** For a gateway, because Apache Kafka would ignore the delay. @throws HttpProblem 501 */
+/** Rejects outcomes with a delay in a gateway, because Apache Kafka would ignore the delay. @throws HttpProblem 501 */
 function checkHaveNoDelay(outcomes: readonly RecordOutcome[]): void {
   if (outcomes.some(({ type, delayMs = 0 }) => type === 'release' && delayMs > 0))
     throw new HttpProblem(

@@ -4,7 +4,7 @@ import { HttpProblem } from '../errors/problem.ts';
 
 /** Maximum number of records in a claim token. Without this limit, a client could forge a token that locks any number of records. */
 const maxRecords = 10_000;
-/** Enough for a range per record. It limits the time for parsing a forged token. */
+/** Maximum length of a claim token, which limits the time for parsing a forged token. It has room for one range per record. */
 export const maxClaimLength = 512 * 1024;
 
 type Ranges = readonly (readonly [partition: number, firstOffset: string, count: number])[];
@@ -62,7 +62,7 @@ function isValid({ memberId, leader, epoch, ranges }: Claim): boolean {
   );
 }
 
-/** Names are repeated for each record, so they must be short. */
+/** Whether a value is a short string. Names must be short, because they are repeated for each record. */
 function isName(name: unknown): boolean {
   return typeof name === 'string' && name.length <= maxBytesOfKind.topicName;
 }

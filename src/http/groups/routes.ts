@@ -235,7 +235,10 @@ export const groupRoutes: readonly Route[] = [
   }),
 ];
 
-/** An unknown lag ranks between 0 and 1, because records may wait for a group that has never committed. Ranks are integers. */
+/**
+ * Returns the sort rank of a lag, as an integer. An unknown lag ranks between a lag of 0 and a lag of 1, because records may wait for a
+ * group that has never committed.
+ */
 function rankOfLag(lag: bigint | null): number {
   return lag === null ? 1 : 2 * Number(lag);
 }

@@ -46,7 +46,7 @@ export async function readMessage(context: MessageContext, topic: KnownTopic, pa
   }
 }
 
-/** Returns a problem if another attempt may succeed. */
+/** Makes one attempt to read the message. Returns a problem if another attempt may succeed. */
 async function readOnce(
   context: MessageContext,
   { name: topic, id: topicId }: KnownTopic,

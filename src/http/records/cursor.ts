@@ -13,8 +13,8 @@ const maxOffset = 2n ** 63n - 1n;
 export interface CursorTopic {
   readonly id: string;
   /**
-   * Checksum of the topic name. If the topic id is unknown, it shows whether the cursor belongs to another topic or to a topic that was
-   * deleted and created again.
+   * Checksum of the topic name. If the topic id is unknown, the checksum tells a different topic from one that was deleted and created
+   * again.
    */
   readonly nameChecksum: number;
   readonly partitions: readonly PartitionPosition[];

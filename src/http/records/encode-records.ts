@@ -82,7 +82,7 @@ export class RequestEncoder {
     }
     const bytes = estimateRecordSize(encoded);
     this.#bytes += bytes;
-    // Defaults can make a record far larger than its JSON.
+    // Count the added bytes too, because the schema's defaults can make a record far larger than its JSON.
     const addedBytes = Math.max(0, bytes - estimateRecordSize(record));
     quota.countRequest(addedBytes);
     this.#addedBytes += addedBytes;

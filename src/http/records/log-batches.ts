@@ -71,7 +71,7 @@ export class LogBatches {
   #fetched: UnreadBatches[] = [];
   #heldBytes = 0;
   #readBytes = 0;
-  /** Memory that the next fetch reserves. It exceeds the size of a fetch if there was no room for the decoded records. */
+  /** Memory that the next fetch reserves. It is more than the fetch size if the last fetch had no room for its decoded records. */
   #neededBytes = 0;
   /** Monotonic time until which a search is above its quota. */
   throttledUntil = 0;

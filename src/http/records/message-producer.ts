@@ -48,7 +48,7 @@ export interface RecordsIdentity {
   readonly baseSequence: number;
 }
 
-/** The leader has rejected some records of a write. The message is that of the first. */
+/** The leader has rejected some records of a write. The message is that of the first rejected record. */
 export class RejectedRecordsProblem extends HttpProblem {
   /** The reasons, by index in {@link PartitionRecords.records}. */
   readonly reasons: ReadonlyMap<number, string>;
@@ -59,7 +59,10 @@ export class RejectedRecordsProblem extends HttpProblem {
   }
 }
 
-/** Idempotent producer for the records of HTTP clients. They share batches, so it authorizes each client right before it sends one. */
+/**
+ * Idempotent producer for the records of HTTP clients. Clients share batches, so the producer authorizes each client right before it sends
+ * a batch.
+ */
 export class MessageProducer {
   readonly #view: ClusterView;
   readonly #clock: Clock;
@@ -114,8 +117,8 @@ export class MessageProducer {
   }
 
   /**
-   * Writes records with their own producer id. The leader detects a repeated request by the producer id and the sequence number, and returns
-   * the offset of the first request.
+   * Writes records with their own producer id. The leader detects a repeated request by the producer id and the sequence number, and
+   * returns the offset of the original request.
    */
   async #writeOnce(
     { topic, partition, records, expectedEndOffset }: PartitionRecords,

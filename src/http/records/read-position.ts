@@ -6,7 +6,7 @@ const maxOffset = 2n ** 63n - 1n;
 /** Position of a reader in one partition, and where it gets the next records. */
 export interface ReadPosition extends LogPosition {
   readonly topicAsJson: string;
-  /** First offset that is not read. */
+  /** Exclusive end offset: reading stops before it. */
   end: bigint;
   /** Whether the partition is read before the others. */
   readonly isPreferred: boolean;
@@ -70,5 +70,5 @@ export function markAsAvailable(position: ReadPosition, now: number): void {
   position.retryAt = now;
 }
 
-/** The first offset of each partition that is not read. The keys are the names of the partitions, such as `orders-0`. */
+/** The exclusive end offset of each partition. The keys are the names of the partitions, such as `orders-0`. */
 export type EndOffsets = ReadonlyMap<string, bigint>;

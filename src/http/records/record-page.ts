@@ -41,7 +41,7 @@ export async function readPage(reader: RecordReader, request: PageRequest, servi
   const used = { bytes: 0 };
   try {
     const page = await readRecords(reader, request, services, used);
-    // Sending a large record takes as long as formatting it.
+    // Pause before sending, because sending a large record takes as long as formatting it.
     await services.scheduler.pause();
     reader.authorize();
     return page;

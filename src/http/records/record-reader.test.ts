@@ -70,7 +70,7 @@ async function readFor(reader: RecordReader, ms: number): Promise<{ values: stri
   return { values, loads };
 }
 
-test('a reader at the end with an unknown leader epoch waits, although the tail still has earlier records for others', async () => {
+test('a reader at the log end with an unknown leader epoch waits, although the tail keeps earlier records for slower readers', async () => {
   const slow = await appendForSlowReader('a', 'b');
   const reader = readerAt(2n);
 
@@ -98,7 +98,7 @@ test('records that the tail has read before the log was truncated are not return
   reader.close();
 });
 
-test('a former leader that was not told about the new one does not make a reader go back', async () => {
+test('a former leader that has not learned of the new leader does not make a reader rewind', async () => {
   cluster.append('orders', 0, { records: [{ value: 'a' }, { value: 'b' }] });
   let isStale = true;
   cluster.intercept = ({ api, request }) => {

@@ -23,7 +23,10 @@ import type { Search } from './search.ts';
 import type { TopicBatch } from './topic-batch.ts';
 import type { TopicTail, TopicTails } from './topic-tail.ts';
 
-/** Maximum memory of the batches in a tail that a search compares without a pause. Further batches are fetched again for the search thread. */
+/**
+ * Maximum memory of tail batches that a search compares on this thread without a pause. Further batches are fetched again for the search
+ * thread.
+ */
 const maxComparedBytes = 256 * 1024;
 /** A tail has only committed records, so a read_uncommitted reader polls the end of the log. */
 const pollIntervalMs = 250;
@@ -53,7 +56,7 @@ export interface RecordReaderOptions {
   readonly isolation?: Isolation | undefined;
   /** Omits the records that do not match. */
   readonly search?: Search | undefined;
-  /** Decodes the records that name a schema. The quota pays for the time, because a few bytes can take long. */
+  /** Decodes the records that name a schema. The time counts towards the quota, because even a few bytes can be slow to decode. */
   readonly decoding?: { readonly decoder: RecordDecoder; readonly quota: Pick<ClientQuota, 'measure'> } | undefined;
   readonly fetchBytes?: number;
   /** Number of records that the caller needs. The reader may still return more. */
@@ -89,7 +92,7 @@ export class RecordReader {
   #timestamp = -1n;
   /** The batch that is being read, the index of its next record, and which records match. Default: all. */
   #current: (PositionedBatch & { index: number; matches: readonly boolean[] | undefined }) | undefined;
-  /** The next record, if it had to wait for its schemas or for the record thread. A promise until then. */
+  /** The next record, if it had to wait for its schemas or for the record thread. It is a promise while that wait lasts. */
   #decoded: DecodedRecord | Promise<DecodedRecord> | undefined;
   /** Memory of the batches that this thread has compared since the last {@link load}. */
   #comparedBytes = 0;
@@ -189,7 +192,7 @@ export class RecordReader {
     if (schemas === undefined) return undefined;
     if (!(schemas instanceof Promise)) return quota.measure(() => batch.decode(index, schemas, decoder));
     return schemas.then(async (loaded) => {
-      // Many readers can wait for the same schema.
+      // Pause, because many readers can wait for the same schema and would all resume at once.
       await this.#options.tails.scheduler.pause();
       return quota.measure(() => batch.decode(index, loaded, decoder));
     });
@@ -369,7 +372,7 @@ export class RecordReader {
         const isTruncated = batch.from < position.offset && position.leaderEpoch >= 0 && batch.leaderEpoch > position.leaderEpoch;
         if (isTruncated || batch.from > position.offset) position.source = 'log';
         else if (batch.nextOffset <= position.offset) continue;
-        // A search reads from the log what is too much for this thread, or for its quota.
+        // If the batch is too much for this thread or for the quota, the search reads it from the log instead of the tail.
         else if (this.#options.search !== undefined && !this.#mayCompare(batch)) position.source = 'log';
         else return { position, batch };
       }
@@ -378,7 +381,7 @@ export class RecordReader {
   }
 
   #mayCompare({ bytes, records }: TopicBatch): boolean {
-    // The size of a record does not limit the time to decode it.
+    // Do not compare records with a schema on this thread, because even a small record can be slow to decode.
     if (this.#options.search?.schemas?.isActive && records.some(namesSchema)) return false;
     this.#comparedBytes += bytes;
     return this.#comparedBytes <= maxComparedBytes && this.#log.throttledUntil <= this.#options.cluster.clock.monotonic();

@@ -92,7 +92,7 @@ describe('writing with a schema', () => {
     expect(writtenValues('utf8')).toEqual(['{"a": 1}', '{"a": 1}']);
   });
 
-  test('a mismatch names the record, the field and the reason, and writes no record of the array', async () => {
+  test('a schema mismatch error names the record, the field and the reason, and no record of the array is written', async () => {
     const response = await write('orders', [{ value: { id: 1, item: 'tea' } }, { value: { id: 2, item: 5 } }]);
 
     expect(response.json()).toMatchObject({ status: 400, code: 'SCHEMA_MISMATCH', index: 1, part: 'value', schemaId: 1, field: 'item' });
@@ -122,7 +122,7 @@ describe('writing with a schema', () => {
     expect(await read('plain?key=7')).toMatchObject([{ key: '7', keySchema: { id: 2 }, value: 'y' }]);
   });
 
-  test('a record that needs a new version gets it, although frequent writes use the cached one', async () => {
+  test('a record that needs a new schema version is encoded with it, although frequent writes use the cached version', async () => {
     for (let count = 0; count < 25; count++) await write('orders', []);
     await registry.register('orders-value', { schema: recordOf('Order', item) });
 
@@ -165,7 +165,7 @@ describe('writing with a schema', () => {
     expect([response.statusCode, written()]).toEqual([413, []]);
   });
 
-  test('while the registry is down, a topic with unknown subjects takes no JSON', async () => {
+  test('while the registry is down, JSON cannot be written to a topic whose subjects are unknown', async () => {
     registry.getVersion = () => Promise.reject(new RegistryError('STORE_ERROR', 'no leader'));
 
     expect((await write('orders', { value: {} })).json()).toMatchObject({ status: 503, code: 'SCHEMA_REGISTRY_FAILED' });
@@ -241,7 +241,7 @@ describe('reading with a schema', () => {
     expect((await write('orders', { value: {}, valueSchema: { id: 2 } })).statusCode).toBe(404);
   });
 
-  test('a write is refused if the subject of the topic is an alias of one that the client may not read', async () => {
+  test('a write is refused if the subject of the topic is an alias of a subject that the client may not read', async () => {
     await registry.register('secret-value', { schema: recordOf('Secret', { name: 'salary', type: 'int' }) });
     await registry.updateConfig('plain-value', { alias: 'secret-value' });
 
@@ -293,7 +293,7 @@ describe('reading with a schema', () => {
     expect(lookups).toBeLessThan(150);
   });
 
-  test('a record of the subject of the topic is decoded and found after many unknown ids', async () => {
+  test('a record with a schema from the subject of its topic is decoded and found, even after many unknown schema ids', async () => {
     const unknown = Array.from({ length: 120 }, (_, index) => ({ value: base64Of(`000009${1000 + index}01`) }));
     await write('orders', [...unknown, { value: base64Of(teaBytes) }]);
 

@@ -9,7 +9,9 @@ import type { StreamOutput } from './stream-output.ts';
 
 /** Length of the text that is written at once. */
 const chunkLength = 32 * 1024;
-/** Time after which a shorter text is written. A record that cannot be decoded may take long, although its text is short. */
+/**
+ * Time after which a chunk is written even if it is not full. A record that cannot be decoded may take long, although its text is short.
+ */
 const maxChunkMs = 4;
 const keepAliveIntervalMs = 15_000;
 /** Maximum duration of a stream. The client must then send a new request. */
@@ -92,7 +94,7 @@ export class RecordStream {
   async #writeRecords(): Promise<void> {
     const { decoded } = this.#services;
     const writing = this.#write(this.#formatRecords());
-    // The next record can be decoded during the write, and must stay counted.
+    // Release only what is decoded so far. The next record can be decoded during the write, and its memory must stay counted.
     const { length } = decoded;
     await writing;
     decoded.release(length);

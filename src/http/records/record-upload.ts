@@ -123,7 +123,7 @@ export class RecordUpload {
     if (lines !== undefined) yield* this.#write(lines);
     const { restBytes } = this.#lines;
     if (restBytes > maxLineBytes) this.#fail(lineTooLargeError(this.#lineNumber, maxLineBytes));
-    // Waiting would not help: if the memory is full of incomplete lines, none of them can end.
+    // Fail instead of waiting: if the memory is full of incomplete lines, none of them could ever be completed.
     else if (restBytes > maxFreeLineBytes && this.#options.context.memory.isFull) this.#fail(memoryUsedUpError('Retry later.'));
     if (!this.#hasStopped) this.#countRest(restBytes);
     this.#pauseWhileThrottled();
@@ -184,7 +184,7 @@ export class RecordUpload {
     const { encoder } = this.#options;
     let parsedBytes = 0;
     try {
-      // A stream can run for hours, so it looks for new versions.
+      // Look for new schema versions, because a stream can run for hours.
       yield* encoder.findSchemas();
       const { parts } = encoder;
       for (const line of isUtf8(lines) ? lines.toString('utf8').split('\n') : decodeLines(lines)) {

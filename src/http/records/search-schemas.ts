@@ -48,7 +48,10 @@ export class SearchSchemas {
     return added.length > 0;
   }
 
-  /** A task reports only its first unknown ids. If there are more, the schemas of the topic's own subjects may be among them. */
+  /**
+   * Adds the schema ids of the topic's own subjects if the list of unknown ids is full. A task reports only its first unknown ids, so it
+   * may have omitted these ids.
+   */
   async #withOwnIds(topic: string, unknown: readonly UnknownSchema[]): Promise<UnknownSchema[]> {
     const all = [...unknown];
     for (const part of recordParts) {

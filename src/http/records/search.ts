@@ -16,7 +16,7 @@ import type { SearchSchemas } from './search-schemas.ts';
 /** Maximum number of matches that the thread returns at once. */
 const maxMatches = 20_000;
 
-/** The filter of a client, and the quota that pays for it. */
+/** The filter of a client, and the quota that the search counts towards. */
 export interface Search {
   readonly filter: RecordFilter;
   readonly quota: Pick<ClientQuota, 'countSearch' | 'user'>;
@@ -49,7 +49,7 @@ export async function findInBatches(
   };
   // The thread reports the schemas that it lacks. Search the same batches again when it has them.
   do {
-    // The reader counts the memory of its batches.
+    // Reserve no memory here, because the reader already counts its batches.
     found = await runInRecordThread('search', { user: search.quota.user, bytes: 0, create });
     throttleMs = search.quota.countSearch('bytes' in found ? found.bytes : 0, found.busyMs);
   } while (await schemas?.add(topic, found.unknown));

@@ -5,7 +5,10 @@ import { type CursorTopic, checksumOf, decodeCursor, isCursor } from './cursor.t
 import type { TopicPositions } from './positions.ts';
 import { type SearchServices, scanRecords } from './scan-records.ts';
 
-/** Maximum N in `newest:N` and `-N`, and in `-N` for all partitions together. The offsets of more records would need too much memory. */
+/**
+ * Maximum N in `newest:N` and `-N`, and the maximum total of `-N` over all partitions. The offsets of more records would need too much
+ * memory.
+ */
 const maxRecordsBack = 1_000;
 const maxTotalRecordsBack = 100_000;
 

@@ -3,9 +3,9 @@ import type { Clock } from '#platform';
 import { connectionOf, type MemoryAccount } from '#transport';
 import type { DecodedResults } from '../schemas/decoded-memory.ts';
 
-/** Time without reads of the client after which the records in memory are freed. */
+/** If the client does not read for this long, the records in memory are freed. */
 const slowClientMs = 1_000;
-/** Time without reads of the client after which it is disconnected, if memory is scarce or others wait for it. */
+/** If the client does not read for this long, it is disconnected, but only while memory is scarce or others wait for it. */
 const stalledClientMs = 30_000;
 
 /** Writes a stream only as fast as its client reads. */

@@ -4,7 +4,7 @@ import type { LogRecord } from '#protocol';
 import type { Codec } from '#schemas';
 import { toJson } from '../json.ts';
 
-/** Decoded JSON can be far larger than its bytes. A batch keeps at most this multiple of its own memory. */
+/** A batch caches decoded JSON only up to this multiple of its own memory, because the JSON can be far larger than the bytes. */
 const maxDecodedRatio = 2;
 
 /** A batch of records. Readers that share it also share the JSON text of its records. */
@@ -40,7 +40,7 @@ export class TopicBatch {
 
   /** Decodes the record with this index. Returns a promise if that takes long. */
   decode(index: number, schemas: RecordSchemas<Codec>, decoder: RecordDecoder): DecodedRecord | Promise<DecodedRecord> {
-    // A schema can be missing for one reader, and available for another with more rights.
+    // Do not share a result with a schema error. A schema can be missing for one reader, and available for a reader with more rights.
     const isShared = !Object.values(schemas).some((found) => found !== undefined && 'error' in found);
     const keep = (decoded: DecodedRecord) => {
       this.#decodedLength += (jsonOfPart(decoded.key)?.length ?? 0) + (jsonOfPart(decoded.value)?.length ?? 0);

@@ -77,7 +77,7 @@ describe('records that the leader rejects', () => {
     };
   });
 
-  test('the error of an array has the index in the request, and each result has its own reason', async () => {
+  test('the error for an array gives the index of the record in the request, and each result has its own reason', async () => {
     const records = ['a', 'b', 'c', 'bad'].map((value, index) => ({ value, partition: index % 2 }));
 
     const { status, body } = await post(records, { url: '/v1/topics/bills/records' });
@@ -91,7 +91,7 @@ describe('records that the leader rejects', () => {
     ]);
   });
 
-  test('the original route names the reason', async () => {
+  test('the error of POST /produce names the reason', async () => {
     const { status, body } = await post({ topic: 'orders', partition: 0, message: 'bad' }, { url: '/produce' });
 
     expect([status, body]).toEqual([400, { code: 'INVALID_RECORD', error: expect.stringMatching(/ield price: missing/) }]);
@@ -419,7 +419,7 @@ describe('a stream of records', () => {
     expect(results()).toEqual([{ error: expect.objectContaining({ code: 'INVALID_TIMESTAMP' }) }, { partition: 1, offset: 0 }]);
   });
 
-  test.each(['application/jsonl', 'application/x-jsonlines'])('its type can also be %s', async (type) => {
+  test.each(['application/jsonl', 'application/x-jsonlines'])('a stream of records can also have the content type %s', async (type) => {
     const { request, ended } = await startStream(url, type);
 
     request.end('{"value":"a"}\n{"value":"b"}\n');
@@ -450,7 +450,7 @@ describe('a stream of records', () => {
   test.each([
     `{"value":1,"headers":[${'['.repeat(100_000)}${']'.repeat(100_000)}]}`,
     `{"value":1,"partition":${'['.repeat(100_000)}${']'.repeat(100_000)}}`,
-  ])('it ends at a record that is nested very deeply (%#)', async (line) => {
+  ])('a stream ends at a record that is nested very deeply (%#)', async (line) => {
     const { request, ended, problem } = await startStream();
 
     request.write(`${line}\n`);

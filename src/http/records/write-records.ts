@@ -23,13 +23,13 @@ import { hasSeveralObjects, locateProblem } from './write-problems.ts';
 
 const formType = 'application/x-www-form-urlencoded';
 
-/** Limits the first sequence number to 30 bits. Sequence numbers have 31 bits, so those of all records in the request fit. */
+/** Limits the first sequence number to 30 bits. Sequence numbers have 31 bits, so the numbers of all records in the request fit. */
 const sequenceMask = 2 ** 30 - 1;
 
 const bodyLimitHint =
   'This is the limit for an HTTP request. For more records, use NDJSON (Content-Type: application/x-ndjson), which has no size limit.';
 
-/** Memory of the result of a record, and of its copy with the defaults. */
+/** Memory per record for its result, and for the copy of the record that has the defaults applied. */
 const bytesPerRecord = 128;
 
 /** Query parameters of a request that writes records. They apply to all records that do not have their own. */
@@ -128,7 +128,7 @@ function* addRecords(text: string, writes: RecordWrites, defaults: RecordDefault
   }
 }
 
-/** The body of such a request is bytes. It counts as JSON only if the client chooses a schema, and so does the key. */
+/** Encodes a record whose value is the raw request body. The body and the key are treated as JSON only if the client chooses a schema. */
 function* encodeRawRecord(record: ParsedRecord & { value: Buffer }, encoder: RequestEncoder): Task<ParsedRecord> {
   if (!encoder.isChosen('value') && !encoder.isChosen('key')) return record;
   yield* encoder.findSchemas();

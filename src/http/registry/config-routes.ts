@@ -76,7 +76,8 @@ function routesOfScope(scope: 'Global' | 'Subject'): Route[] {
         const { registry, rights } = context;
         await rights.authorize('configure', subject);
         const config = parseConfig(body);
-        // Otherwise, an admin who changes this subject would change one that the client has no rights to.
+        // Require all rights on the alias target. Otherwise, an admin who changes this subject would change a subject that the client has
+        // no rights to.
         if (config.alias) for (const action of subjectActions) await rights.authorize(action, config.alias);
         const describe = () => `change the config of ${nameOf(subject)}: set ${Object.keys(config).join(', ')}`;
         const owner = await rights.findOwner();
@@ -145,7 +146,7 @@ function routesOfScope(scope: 'Global' | 'Subject'): Route[] {
   ];
 }
 
-/** Changes a mode. If that ends an import, stores in which contexts each topic has subjects, as a takeover does. */
+/** Changes a mode. If that ends an import, also stores the schema context of each topic, as a takeover does. */
 async function changeMode<Result>(
   context: RegistryContext,
   subject: string | undefined,

@@ -55,7 +55,10 @@ export const ConfigJson = some({
   overrideRuleSet: nullable(RuleSet),
 });
 
-/** Responses contain what the registry returns. Its interface is their description, so these schemas only name the keys. */
+/**
+ * Creates a response schema that only names the keys. Responses contain what the registry returns, so the registry's interface describes
+ * them.
+ */
 function withKeys(...keys: readonly string[]) {
   return Type.Unsafe<object>(some(Object.fromEntries(keys.map((key) => [key, Type.Unknown()]))));
 }

@@ -54,7 +54,7 @@ export function pageOf<Item>(items: readonly Item[], { offset = 0, limit = -1 }:
   return items.slice(offset, limit < 0 ? undefined : offset + limit);
 }
 
-/** Finds a name in any case. @throws RegistryError */
+/** Finds a name, ignoring case. @throws RegistryError */
 export function parseName<Name extends string>(
   text: string | undefined,
   names: readonly Name[],
@@ -85,7 +85,7 @@ export async function audited<Result>(
   } catch (error) {
     if (!(error instanceof RegistryError)) throw error;
     if (error.status >= 500) audit?.change(auditedClient, operation, [`${describe()} (unconfirmed: error ${error.errorCode})`]);
-    // The message may quote the schema.
+    // Log only the error code, because the message may quote the schema.
     else audit?.rejectedChange(auditedClient, operation, [describe()!], `error ${error.errorCode}`);
     throw error;
   }

@@ -1,6 +1,6 @@
 import { parseContext, qualifySubject } from '#schemas/model/subjects.ts';
 
-/** Clients append a path to the configured address. If that address ends with a slash, the path starts with two. */
+/** Matches registry paths, even with extra leading slashes. Clients append a path to the configured address, which may end with a slash. */
 const registryPath = /^\/+(?:subjects|schemas|compatibility|config|mode|contexts|associations|v1\/metadata)(?:[/?]|$)/;
 
 export function isRegistryUrl(url: string): boolean {

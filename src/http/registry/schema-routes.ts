@@ -114,7 +114,8 @@ export const schemaIdRoutes: readonly Route[] = [
 async function getSchema(id: SchemaId, options: RegistryOptions, { registry, rights }: RegistryContext) {
   const readable = await rights.authorizeSchema(registry, id, options);
   const { subject, version } = readable.findLast((each) => each.subject === options.subject) ?? readable[0]!;
-  // The subject selects the context of the id. With a readable one, the registry cannot return the schema of another context.
+  // Pass a readable subject, because the subject selects the context of the id. The registry then cannot return the schema of another
+  // context.
   return { ...(typeof id === 'number' && { subject, version }), ...(await registry.getSchema(id, { ...options, subject })) };
 }
 
@@ -135,8 +136,8 @@ function* checkSize(page: readonly SubjectVersion[]): Steps<void> {
 }
 
 /**
- * Lists schemas as if only the aliases existed that the client may read. A target that is listed only for a hidden alias would reveal the
- * prefix of that alias. Only the last version of a subject names its aliases, which limits the size of a page.
+ * Lists schemas, omitting the aliases that the client may not read. A target that is listed only for a hidden alias would reveal the prefix
+ * of that alias. Only the last version of a subject names its aliases, which limits the size of a page.
  */
 async function listWithReadableAliases(registry: SchemaRegistry, query: RegistryOptions, rights: SubjectRights): Promise<SubjectVersion[]> {
   const versions = await registry.listSchemas(query);

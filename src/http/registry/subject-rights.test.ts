@@ -13,10 +13,10 @@ test.each([
   [':*:orders-value', 'orders'],
   [':.::.staging:orders-value', 'orders'],
   ['x'.repeat(300), 'x'.repeat(247)],
-])('the subject %s follows the topic %s', (subject, topic) => {
+])('the subject %s uses the ACLs of the topic %s', (subject, topic) => {
   expect(resourceOfSubject(subject)).toEqual({ topic });
 });
 
-test.each([undefined, ':.staging:', ':.staging', ':.__GLOBAL:', ':.:'])('the scope %s follows the cluster', (subject) => {
+test.each([undefined, ':.staging:', ':.staging', ':.__GLOBAL:', ':.:'])('the scope %s uses the ACLs of the cluster', (subject) => {
   expect(resourceOfSubject(subject)).toBe('cluster');
 });

@@ -22,23 +22,24 @@ const maxTopicsOfRequest = 1_000;
 const topicSuffix = /^(?:key|value|[A-Z]\w*|(?!.*\.(?:proto|json|avsc)$)\w+(?:\.\w+)+)$/;
 
 /**
- * The resource whose ACLs apply to a subject. `T-key`, `T-value` and `T-FULLNAME` follow the topic T, in every context. Any other subject
- * counts as a topic of its own name. A whole context, and undefined for the whole registry, follow the cluster.
+ * The resource whose ACLs apply to a subject. `T-key`, `T-value` and `T-FULLNAME` use the ACLs of topic T, in every context. Any other
+ * subject counts as a topic with the same name. A whole context, or the whole registry (undefined), uses the ACLs of the cluster.
  */
 export function resourceOfSubject(subject: string | undefined): 'cluster' | { topic: string } {
-  // Other registries accept * as a context. No form of a context may hide a topic from an ACL that denies it.
+  // Strip every form of context, so that none can hide a topic from an ACL that denies it. Other registries also accept * as a context.
   const name = subject?.replace(/^(?::[.*][^:]*(?::|$))+/, '') ?? '';
   if (name === '') return 'cluster';
   const hyphen = name.lastIndexOf('-');
   const topic = hyphen > 0 && topicSuffix.test(name.slice(hyphen + 1)) ? name.slice(0, hyphen) : name;
-  // Brokers reject longer names. The start is enough for ACLs with a prefix. A cut character can grow by two bytes.
+  // Truncate the name, because brokers reject longer names. The start is enough for prefixed ACLs. Leave two bytes spare, because a split
+  // character can grow by that much.
   const isTooLong = Buffer.byteLength(topic) > maxBytesOfKind.topicName;
   return { topic: isTooLong ? Buffer.from(topic).toString('utf8', 0, maxBytesOfKind.topicName - 2) : topic };
 }
 
 /**
- * The rights of an HTTP client in the schema registry. A gateway asks its cluster with the login of the client, because it would otherwise
- * lend its own password for the registry to everybody.
+ * The rights of an HTTP client in the schema registry. A gateway checks them by asking its cluster with the client's login. Otherwise,
+ * every client could use the gateway's own registry password.
  */
 export class SubjectRights {
   readonly #context: Pick<RouteContext, 'broker' | 'caller' | 'cluster' | 'clock' | 'quota'>;
@@ -67,7 +68,7 @@ export class SubjectRights {
     return { resolvedSubject };
   }
 
-  /** The user whose share of the registry a change fills; undefined for one who may change the cluster. */
+  /** Returns the user whose share of the registry a change counts towards. Undefined for a user who may change the cluster. */
   async findOwner(): Promise<string | undefined> {
     const { broker, quota } = this.#context;
     return broker === undefined || (await this.may('register', undefined)) ? undefined : quota.user;
@@ -108,7 +109,8 @@ export class SubjectRights {
   }
 
   /**
-   * Checks that the client may read a subject that has the schema, also a soft-deleted one. Returns the versions that it may read.
+   * Checks that the client may read a subject that has the schema, even a soft-deleted subject. Returns the versions that the client may
+   * read.
    * @throws RegistryError SCHEMA_NOT_FOUND, with the same message as for a schema that does not exist
    */
   async authorizeSchema(registry: SchemaRegistry, id: SchemaId, { subject }: RegistryOptions = {}) {

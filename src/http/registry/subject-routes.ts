@@ -44,7 +44,8 @@ export const subjectRoutes: readonly Route[] = [
       const resolved = await rights.authorizeResolved(registry, 'register', subject);
       const { context: schemaContext } = splitSubject(resolved.resolvedSubject);
       const request = await readRequest(body, context);
-      // All subjects share the ids and the contexts. With the highest id, the owner of one subject could block all others.
+      // Choosing an id or creating a context needs rights on the cluster, because all subjects share them. The owner of one subject could
+      // block all others by taking the highest id.
       if (request.id !== undefined || (await isNewContext(schemaContext, registry))) await rights.authorize('register', undefined);
       const owner = await rights.findOwner();
       const describe = (result?: Registration) => {
@@ -57,7 +58,7 @@ export const subjectRoutes: readonly Route[] = [
         registry.register(subject, request, { ...query, ...resolved, owner }),
       );
       await forgetLatest(subject, context);
-      // An import can bring further subjects of the topic.
+      // Skip this during an import, which can bring further subjects of the topic.
       if (schemaContext !== defaultContext && request.id === undefined) await storeTopicContexts(context, registered.subject);
       const { id, version, guid, schemaType, references, metadata, ruleSet, schema, warning } = registered;
       if (warning !== undefined) context.log.warn({ subject: registered.subject, version }, warning);

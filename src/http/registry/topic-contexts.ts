@@ -4,8 +4,8 @@ import { audited } from './registry-route.ts';
 import { resourceOfSubject, SubjectRights } from './subject-rights.ts';
 
 /**
- * Gives each topic without a context the only one in which it has subjects. That decides what its records mean, so it happens only for a
- * client that may change the cluster, and only for subjects that such a client has registered.
+ * Stores a context for each topic that has none, if all its subjects are in that one context. The context decides what the topic's records
+ * mean. So this needs a client that may change the cluster, and subjects that such a client has registered.
  * @param subject selects one topic. Default: all
  */
 export async function storeTopicContexts(context: RouteContext, subject?: string): Promise<void> {

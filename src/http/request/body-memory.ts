@@ -25,10 +25,10 @@ interface BodyMemoryOptions {
   readonly limits: HttpLimits;
 }
 
-/** Counts what JSON bodies are parsed to. This can be 30 times their size, and is known only after they were read. */
+/** Counts the memory of parsed JSON bodies. It can be 30 times the size of a body, and is known only after the body was read. */
 export class BodyMemory {
   readonly #options: Omit<BodyMemoryOptions, 'memory'>;
-  /** Lets one request exceed the budget. Each waiting request holds the memory of its bytes, so all of them could wait for each other. */
+  /** Lets one request at a time exceed the budget, to avoid a deadlock: each waiting request already holds the memory of its bytes. */
   readonly #overdraft = new Semaphore(1);
 
   constructor(options: Omit<BodyMemoryOptions, 'memory'>) {
@@ -57,9 +57,10 @@ export class BodyMemory {
 }
 
 /**
- * Counts the bodies of HTTP requests and responses in their user's share of the memory. While it is used up, a large request waits before
- * its body is read. After {@link HttpLimits.memoryTimeoutMs}, the client gets status 503. A large response is replaced by status 503
- * immediately, unless it has the results of written records, or needs no more memory than its request has waited for.
+ * Counts the bodies of HTTP requests and responses in their user's share of the memory. While the share is used up, a large request waits
+ * before its body is read. After {@link HttpLimits.memoryTimeoutMs}, the client gets status 503. A large response is replaced by status 503
+ * immediately. Exceptions are responses with the results of written records, and responses that need no more memory than their request has
+ * waited for.
  */
 export function limitBodyMemory(application: FastifyInstance, { memory, clock, limits }: BodyMemoryOptions): void {
   const reservationOf = (request: FastifyRequest) =>
@@ -96,7 +97,7 @@ export function limitBodyMemory(application: FastifyInstance, { memory, clock, l
       const share = memory.shareOf(user);
       share.add(bytes);
       onResponseEnd(reply.raw, () => share.release(bytes));
-      // Encoding a large response takes about as long as building it.
+      // Encode a large response in steps, because encoding takes about as long as building it.
       if (typeof payload === 'string' && length > maxUnslicedLength)
         encodeLater(payload, clock).then((encoded) => done(null, encoded), done);
       else if (clock.scheduler.admit(() => done())) done();
@@ -104,7 +105,7 @@ export function limitBodyMemory(application: FastifyInstance, { memory, clock, l
   });
 }
 
-/** Encodes a response as long work, so that new requests overtake it. */
+/** Encodes a response in steps, so that new requests can overtake it. */
 async function encodeLater(text: string, { scheduler }: Clock): Promise<Buffer> {
   await scheduler.pause();
   const bytes = Buffer.allocUnsafe(Buffer.byteLength(text));

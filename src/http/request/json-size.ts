@@ -2,7 +2,7 @@ import { endOfString, skipMatch } from '#notation';
 import { maxHashedLength, type Steps } from '#platform';
 import { HttpProblem, invalidRequestError } from '../errors/problem.ts';
 
-/** Maximum memory of what one call of JSON.parse creates, without the text of strings. This also limits the time of the call. */
+/** Maximum memory that one call of JSON.parse may allocate, excluding the text of strings. This also limits the time of the call. */
 const maxParsedBytes = 12 * 1024 * 1024;
 /** Approximate memory of a parsed object or array, of a key, and of an entry in an object or array. */
 const [containerBytes, keyBytes, entryBytes] = [64, 96, 24];
@@ -40,7 +40,7 @@ export function* measureJson(
   let previous = 0;
   for (let at = skipMatch(untilPunctuation, text, 0); at < text.length; at = skipMatch(untilPunctuation, text, at + 1)) {
     const char = text.charCodeAt(at);
-    // Millions of these characters would take long to scan, because they count as no memory.
+    // Reject misplaced characters at once. They count as no memory, so no limit would stop a slow scan of millions of them.
     if (depth < 0 || (char === quote && previous === quote)) throw invalidRequestError(`The text is not JSON: see position ${at}.`);
     previous = char;
     if (char === quote) {

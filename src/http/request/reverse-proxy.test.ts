@@ -25,7 +25,7 @@ test.each([
   '/console/',
   '/console/groups/a%2Fb/',
   '/docs/errors?a=/b',
-])('links of %s stay below an unknown path', (url) => {
+])('links on the page %s work behind a proxy that does not name its path prefix', (url) => {
   expect(new URL(linkToRoot({ url, protocol: 'http', headers: {} }), `http://proxy/tools/kafka${url}`).pathname).toBe('/tools/kafka/');
 });
 

@@ -36,7 +36,7 @@ interface RouteDescription {
   readonly acceptsTickets?: true;
   /** The byte rate that applies in addition to request_percentage. `exempt` is for monitoring, which must always work. */
   readonly quota?: ByteRate | 'exempt';
-  /** Other routes wait until the cluster has a controller. */
+  /** Set if the route works without a controller. Other routes wait until the cluster has one. */
   readonly worksWithoutController?: true;
   /** Parameters in the path. Default: those of `{topic}`, `{group}`, `{user}` and `{transactionalId}`. */
   readonly params: TObject;

@@ -90,7 +90,7 @@ describe('checking a request', () => {
     expect(() => check({ [name]: value }, { query: schema })).toThrow(message);
   });
 
-  test('a route without query parameters rejects all', () => {
+  test('a route without query parameters rejects any query parameter', () => {
     expect(() => check({ max: '5' }, {})).toThrow('Parameter "max" is unknown; none is supported here.');
   });
 

@@ -15,7 +15,7 @@ const checkText: SchemaValidateFunction = (_kind, value: string, schema) =>
   value.isWellFormed() && (schema?.['maxLength'] === undefined || Buffer.byteLength(value) <= schema['maxLength']);
 const keywords: KeywordDefinition[] = [{ keyword: 'x-kind', type: 'string', errors: false, validate: checkText }];
 
-/** The schemas are part of this program. Without validating them, the first request is much faster. */
+/** Do not validate the schemas themselves: they are part of this program, and skipping this makes the first request much faster. */
 const options = { useDefaults: true, strict: false, verbose: true, meta: false, validateSchema: false, keywords } as const;
 
 /**
@@ -112,7 +112,7 @@ function describeInputError(error: ErrorObject, where: Where): string {
       const known = Object.keys((parentSchema as JsonSchema).properties ?? {});
       const list = known.length === 0 ? 'none is supported here' : `supported: ${known.join(', ')}`;
       const key = String(params['additionalProperty']);
-      // A user who just removes the unknown key would make a real change.
+      // Explain dryRun specially, because a user who just removes the unknown key would make a real change.
       if (key === 'dryRun' && where === 'body' && path === '')
         return '"dryRun" is not allowed in the body. Use ?dryRun=true if the route supports it. A request without it applies the change.';
       return toSentence(`${nameOf(key)} is unknown; ${list}`);
@@ -142,8 +142,8 @@ function describeInputError(error: ErrorObject, where: Where): string {
 }
 
 /**
- * Finds the most helpful error. If a value matches none of several alternatives, Ajv returns the errors of every alternative. An exceeded
- * limit, or an error about a key inside the value, then explains most.
+ * Finds the most helpful error. If a value matches none of several alternatives, Ajv returns the errors of every alternative. The most
+ * helpful is then an exceeded limit, or an error about a key inside the value.
  */
 function mostSpecificError(errors: readonly ErrorObject[]): ErrorObject {
   const exceeded = errors.find((error) => isRounded(error) || error.keyword === 'maxLength' || error.keyword === 'x-kind');

@@ -8,7 +8,10 @@ export function createDecoder(context: RouteContext): RecordDecoder {
   return new RecordDecoder(schemaAccessOf(context));
 }
 
-/** The schemas of a client that may read or write the topic that it names. The cache renews a codec regularly, and so its check. */
+/**
+ * Schema access for a client that may read or write the topic that it names. Each codec is authorized once. The cache renews codecs
+ * regularly, which also renews this check.
+ */
 export function schemaAccessOf(context: RouteContext): SchemaAccess {
   const { clock, registries, cluster } = context;
   let verdicts: WeakMap<Codec, boolean> | undefined;

@@ -108,7 +108,7 @@ function withRegistry(topic: string, part: RecordPart, context: RouteContext): D
 function* withOwnSchema({ type, text, message }: Static<typeof OwnSchema>, part: RecordPart, payloads: PayloadRunner): Task<Decoding> {
   if (type === 'AVRO' && text === undefined) throw new HttpProblem(400, 'INVALID_REQUEST', 'Avro needs a schema. Set "schema.text".');
   const { parseSchema, unknownSchema } = yield* wait(import('#schemas'));
-  // The imports of a single .proto file are missing, which a registered schema may be, too.
+  // Parse it like a registered schema, which may have missing imports. A single .proto file comes without its imports.
   const source = text === undefined ? undefined : { type, schema: text, references: [] };
   const schema = source && (yield* parseSchema(source, { isRegistered: true }));
   const codec = { text: source, schema: schema ?? unknownSchema };
@@ -121,7 +121,7 @@ function* withOwnSchema({ type, text, message }: Static<typeof OwnSchema>, part:
       const afterId = named && (yield* attempt(payloads, codec, named.payload));
       if (afterId?.json !== undefined) return afterId;
       yield;
-      // Avro without a schema id can also start with a zero byte.
+      // Also try the whole data, because Avro without a schema id can start with a zero byte too.
       const whole = yield* attempt(payloads, codec, bytes, message ?? messages[0]);
       return whole.json === undefined ? (afterId ?? whole) : whole;
     },

@@ -18,7 +18,7 @@ function setUp() {
   return { memory, requestOf };
 }
 
-test('the next long decode of a user waits until a large result is handed over, but that of another user does not', async () => {
+test('the next long decode of a user waits until a large result is handed over, but other users do not wait', async () => {
   const { memory, requestOf } = setUp();
   const [first, second, third] = [requestOf('greedy'), requestOf('greedy'), requestOf('greedy')];
 

@@ -42,7 +42,10 @@ export class DecodedMemory {
     this.#memory = memory;
   }
 
-  /** The oldest holder of a user always has room. Otherwise, requests with half of their results could wait for each other. */
+  /**
+   * Whether a request may decode more. The oldest request of a user that holds memory always may. Otherwise, requests with half of their
+   * results could deadlock.
+   */
   hasRoom(request: DecodedResults): boolean {
     const { limitBytes } = this.#memory;
     const user = this.#users.get(request.user);
@@ -109,7 +112,7 @@ export class DecodedMemory {
 export class DecodedResults implements ResultMemory {
   readonly user: string;
   readonly #all: DecodedMemory;
-  /** Undefined once this object listens for its end. */
+  /** The HTTP response. Undefined once this object listens for the end of the response. */
   #response: ServerResponse | undefined;
   #length = 0;
   #isClosed = false;
@@ -154,7 +157,7 @@ export class DecodedResults implements ResultMemory {
     }
   }
 
-  /** Call it when the route has returned. The memory of responses then counts the text. */
+  /** Call it when the route has returned. From then on, the text counts as response memory instead. */
   close(): void {
     this.#isClosed = true;
     if (this.#response === undefined) this.#all.cancel(this);

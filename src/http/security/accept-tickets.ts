@@ -48,11 +48,11 @@ async function useTicket(ticket: string, request: FastifyRequest, tickets: Ticke
   const other = requestedTopics(request).find((topic) => !topics.includes(topic));
   if (other !== undefined)
     throw new HttpProblem(403, 'TOPIC_AUTHORIZATION_FAILED', `The ticket is not valid for ${JSON.stringify(other.slice(0, 100))}.`);
-  // With from=group:NAME, the holder could find out the offsets of any group.
+  // Reject from=group:NAME, because the ticket holder could use it to find out the offsets of any group.
   const starts = [(request.query as { from?: unknown }).from, request.headers['last-event-id']];
   if (starts.some((each) => String(each).startsWith('group:')))
     throw new HttpProblem(403, 'GROUP_AUTHORIZATION_FAILED', 'The ticket is not valid for the offsets of groups.');
-  // A browser may also send a login that its user once entered. The ticket decides.
+  // The ticket's login wins, because a browser may also send a login that its user once entered.
   if (authorization === undefined) delete request.headers.authorization;
   else request.headers.authorization = authorization;
   expiries.set(request, expiresAt);

@@ -118,7 +118,7 @@ describe('HTTP requests from cross-site web pages', () => {
     ]);
   });
 
-  test('a cross-site web page can read only the status of HEAD /healthz, which tells it that it is refused', async () => {
+  test('a cross-site web page can read only the status of HEAD /healthz, from which it learns that its origin is refused', async () => {
     const headers = { host: 'localhost:8080', origin: chrome.origin };
 
     const responses = await Promise.all([

@@ -22,7 +22,10 @@ export type BrowserBodies = 'json' | 'all except forms';
 export class CrossSiteGuard {
   readonly #origins: readonly string[];
   readonly #hosts: AllowedHosts;
-  /** False until the operator has listed public names. Until then, a proxy that replaces the Host header may have any name. */
+  /**
+   * Whether X-Forwarded-Host is checked. False until the operator has listed public names, so a proxy that replaces the Host header may
+   * then have any name.
+   */
   readonly #checksForwardedHosts: boolean;
   readonly #isBrokerOrigin: (origin: string, host: string) => boolean;
   /** Cache of allowed Host headers. */
@@ -51,7 +54,8 @@ export class CrossSiteGuard {
   checkOrigin(method: string, headers: IncomingHttpHeaders): string | undefined {
     const { host, origin } = headers;
     if (host !== undefined) this.#checkHost(host);
-    // After DNS rebinding, a GET request has no Origin. The page can send its own X-Forwarded-Host, to which the proxy adds the real one.
+    // Check every forwarded host, because a page can send its own X-Forwarded-Host, to which the proxy adds the real one. After DNS
+    // rebinding, a GET request has no Origin to check.
     if (this.#checksForwardedHosts) for (const forwarded of forwardedHostsOf(headers)) this.#checkHost(forwarded);
     const site = headers['sec-fetch-site'];
     if (origin === undefined && site === undefined) return undefined;
@@ -65,9 +69,9 @@ export class CrossSiteGuard {
   }
 
   /**
-   * Whether the page came through a reverse proxy that has changed the Host header. The browser or the proxy must say that the page has
-   * called its own origin. After DNS rebinding they say so too, so the origin must also have an allowed host name. Pages of other origins
-   * cannot forge X-Forwarded-Host: they would need a preflight request, which does not have it.
+   * Whether the page came through a reverse proxy that has changed the Host header. The browser or the proxy must report a same-origin
+   * request. They also do so after DNS rebinding, so the origin must have an allowed host name too. Pages of other origins cannot forge
+   * X-Forwarded-Host: they would need a preflight request, which lacks that header.
    */
   #isOwnProxy(origin: string, headers: IncomingHttpHeaders): boolean {
     const site = headers['sec-fetch-site'];

@@ -5,7 +5,8 @@ import { httpProblemOfException } from '../errors/problem.ts';
 
 /**
  * The current rights of an HTTP client. A request can run for hours, and its access can be revoked at any time. So every reader and writer
- * of records requires a caller, and asks it for each batch: right before the write, and after the last wait before the delivery.
+ * of records checks these rights for each batch. A writer checks right before the write, and a reader after its last wait before the
+ * delivery.
  */
 export interface LiveCaller {
   /**

@@ -63,10 +63,10 @@ export class Tickets {
         contentEncryptionAlgorithms: ['A256GCM'],
       });
       const { topics, authorization } = payload;
-      // Anyone can create tickets with the public key, with any content.
+      // Validate the fields, because anyone can create tickets with any content under the public key.
       if (!isListOfStrings(topics) || (authorization !== undefined && typeof authorization !== 'string'))
         throw new TypeError('the ticket has other fields');
-      // The password in a ticket is not subject to the limit for guesses, so it needs the secret key.
+      // A ticket with a login must use the secret key, because its password is not subject to the limit on password guesses.
       if (authorization !== undefined && protectedHeader.kid === openKeyId) throw new TypeError('the ticket is forged');
       return { topics, authorization, expiresAt: payload.exp! * 1000 };
     } catch (error) {

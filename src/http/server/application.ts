@@ -62,7 +62,10 @@ export async function buildApplication(
   return application;
 }
 
-/** Whether the size of a response may depend on the cluster, such as its number of partitions. Reads of records reserve their memory. */
+/**
+ * Whether the size of a response may depend on the cluster, for example on its number of partitions. False for reads of records, which
+ * reserve their own memory.
+ */
 function describesCluster({ method, quota }: Route): boolean {
   return method === 'GET' && quota === undefined;
 }

@@ -26,7 +26,7 @@ export class ClientQuota {
     this.#clock = clock;
   }
 
-  /** The user whose turn it takes in the record thread. */
+  /** The user name by which the record thread schedules this client's work. */
   get user(): string {
     return this.#client.principal.name;
   }

@@ -17,7 +17,7 @@ export interface HttpListener {
   inject(request: InjectOptions | string): Promise<LightMyRequestResponse>;
 }
 
-/** The largest parts of the server. A single import would compile and run all of them without a pause. */
+/** The largest modules of the server, which are loaded one by one. A single import would compile and run all of them without a pause. */
 const largeModules = [
   // Importing node:http as an ES module would also load Node's WebSocket client, which takes 40 ms.
   ...['node:http', 'node:https', 'node:http2'].map((name) => () => process.getBuiltinModule(name)),

@@ -32,7 +32,7 @@ import { defaultRetryTimeouts } from './retry-timeouts.ts';
 /** Memory budget of a process that runs no broker. */
 const defaultMemoryBytes = 256 * 1024 * 1024;
 
-/** Work for several clients has a share of the memory under this name, which no user can have. */
+/** User name for the memory share of work that serves several clients. No real user can have this name. */
 const sharedServicesUser = '';
 
 /** The HTTP server of a listener, with its routes. */
@@ -150,7 +150,8 @@ function createLazyMetrics(broker: BrokerInfo | undefined, options: { http: Http
 function callerOf(socket: Partial<Socket>, login: LiveLogin): CallerIdentity {
   const { remoteAddress, remotePort } = socket;
   const address = remoteAddress === undefined ? undefined : { host: withoutIpv6Prefix(remoteAddress), port: remotePort ?? 0 };
-  // Prefer the address recorded when the client connected. A closed socket has none, so ACLs that deny that address would not match.
+  // Prefer the address recorded when the client connected. A closed socket has no address, so ACLs that deny the client's address would not
+  // match.
   const remote = connectionOf(socket)?.remote ?? address;
   return { principal: login.principal, login, clientId: 'http', remote, local: localAddressOf(socket) };
 }

@@ -126,7 +126,7 @@ test.each([
     head: headOf('GET /v1/topics/test/records?wait=60s', `${as('alice:secret')}Content-Length: 1000000\r\n`),
   },
   { holder: 'the stalled write of another user', head: headOf('POST /produce', `${as('bob:secret')}Content-Length: 400000\r\n`) },
-])('the body that $holder announces leaves memory for a large write', async ({ head }) => {
+])('a Content-Length announced by $holder leaves memory for a large write', async ({ head }) => {
   const { send, statusOf } = await start();
   const message = JSON.stringify({ topic: 'test', partition: 0, message: 'x'.repeat(900_000) });
   for (let count = 0; count < 20; count++) send(head);
@@ -178,7 +178,7 @@ test('a malformed request gets its error after the response to the write before 
   await expect.poll(() => statuses).toEqual([200, 200, 400]);
 });
 
-test('at max.connections, idle connections without a login keep nobody out, and probes pass although users fill all places', async () => {
+test('at max.connections, idle connections without a login block nobody, and probes pass even if users hold all slots', async () => {
   const { statusOf } = await start({ maxConnections: 2 });
   for (let count = 0; count < 100; count++) await statusOf(headOf('GET /healthz'));
   const logIn = () => statusOf(headOf('GET /list-topics', as('alice:secret')));
@@ -186,7 +186,7 @@ test('at max.connections, idle connections without a login keep nobody out, and 
   expect([await logIn(), await logIn(), await logIn(), await statusOf(headOf('GET /healthz'))]).toEqual([200, 200, 503, 200]);
 });
 
-test('the connection of a removed user is unauthenticated again, and gives up its place', async () => {
+test('the connection of a removed user becomes unauthenticated again, and frees its connection slot', async () => {
   const { statusOf, users, clock } = await start({ maxConnections: 1 });
   await statusOf(headOf('GET /list-topics', as('alice:secret')));
 

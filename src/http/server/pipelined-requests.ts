@@ -10,7 +10,10 @@ const maxRequestsInProgress = 5;
 /** Estimated memory of the objects of a request, and of one header, without their text. */
 const [requestBytes, headerBytes] = [4096, 32];
 const endOfHeaders = Buffer.from('\r\n\r\n');
-/** The parser gets at least this much at a time, so that a body with many empty lines stays cheap. It fits only a few requests. */
+/**
+ * Minimum number of bytes that the parser gets at a time, so that a body with many empty lines stays cheap. Only a few requests fit into a
+ * slice.
+ */
 const minSliceBytes = 128;
 
 export interface PipelineOptions {
@@ -63,7 +66,10 @@ export class PipelinedRequests {
     return this.#isHeldBack;
   }
 
-  /** Ignores all further bytes, and calls `reject` after the responses to all complete requests. The client matches them by their order. */
+  /**
+   * Ignores all further bytes, and calls `reject` after the responses to all complete requests. It must come last, because clients match
+   * responses to requests by order.
+   */
   endWith(reject: () => void): void {
     this.#isMalformed = true;
     const last = [...this.#inProgress, ...this.#waiting.map(([, response]) => response)].findLast(({ req }) => req.complete);
@@ -95,7 +101,7 @@ export class PipelinedRequests {
       }
       const found = bytes.indexOf(endOfHeaders, start + minSliceBytes);
       const end = found < 0 ? bytes.length : found + endOfHeaders.length;
-      // Node discards the rest of a body after the response.
+      // Do not count body bytes that arrive after the response, because Node discards them.
       if (!isBody || this.isBusy) this.#parsedBytes += end - start;
       parse(bytes.subarray(start, end));
       // Each chunk of a body becomes a Buffer.
@@ -116,13 +122,16 @@ export class PipelinedRequests {
     const connection = this.#connection;
     this.#inProgress.push(response);
     onResponseEnd(response, () => this.#end(response));
-    // Count the response a tick after it was written. By then, the system has taken all of it from a client that reads.
+    // Count the response one tick after it was written. If the client reads, the operating system has taken the whole response by then.
     if (connection !== undefined && connection.user === undefined)
       response.once('prefinish', () => void this.#options.clock.nextTurn().then(() => connection.count()));
     this.#options.handle(request, response);
   }
 
-  /** Ends the requests of a closed socket, if Node has not. It forgets them after a CONNECT request, and they would keep their memory. */
+  /**
+   * Ends the requests of a closed socket, unless Node already has. Node forgets them after a CONNECT request, and they would keep their
+   * memory.
+   */
   #abort(): void {
     for (const response of [...this.#inProgress]) {
       response.req.destroy();

@@ -22,7 +22,7 @@ import type { HttpLimits } from './http-limits.ts';
 
 const readMethods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
 
-/** A page that is refused often retries for as long as it is open. */
+/** How often a refused origin is logged. A refused page often keeps retrying for as long as it is open. */
 const refusalLogIntervalMs = 24 * 60 * 60_000;
 
 export interface ApplicationOptions {

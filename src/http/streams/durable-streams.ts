@@ -44,8 +44,8 @@ export interface DurableStreamsOptions {
 }
 
 /**
- * Creates, deletes and opens streams for one client. Each stream is a topic with one partition. Only {@link delete} deletes a topic on the
- * word of its client. Other deletions need a proof that writers cannot forge, and reads delete nothing.
+ * Creates, deletes and opens streams for one client. Each stream is a topic with one partition. Only {@link delete} deletes a topic just
+ * because its client asks. Other deletions need a proof that writers cannot forge, and reads delete nothing.
  */
 export class DurableStreams {
   readonly #cluster: Cluster;
@@ -139,7 +139,7 @@ export class DurableStreams {
     if (log === undefined || tail?.last === undefined) throw notFoundError(name);
     const wasRemoved = this.#isRemoved(tail);
     const removal = await this.#remove(log);
-    // Without the mark, the topic remains until a client deletes the stream again after its last fork.
+    // Ignore a failure to set the mark. The topic then remains until a client deletes the stream again after its last fork.
     if (removal === 'deleted') await log.topic.markForDeletion().catch(orElse(undefined));
     if (wasRemoved) throw removal === 'deleted' ? deletedError(name) : notFoundError(name);
   }
@@ -294,7 +294,10 @@ export class DurableStreams {
     if (await this.#isRemovalProven(source)) await this.#remove(source);
   }
 
-  /** Whether a stream has ended on the word of its creator, or of a client that may change its configs. */
+  /**
+   * Whether the removal of a stream is proven: it has expired as its creator specified, or a client that may change its configs has marked
+   * it for deletion.
+   */
   async #isRemovalProven(log: StreamLog): Promise<boolean> {
     return (await log.hasExpiredAsCreated().catch(orElse(false))) || log.topic.isMarkedForDeletion().catch(orElse(false));
   }

@@ -44,7 +44,7 @@ export function errorEvent(problem: HttpProblem): string {
   return `event: error\ndata:${problemDetails.serialize(problem)}\n\n`;
 }
 
-/** Clients remove one space after the colon, so a line that starts with a space gets another one. */
+/** Clients remove one space after the colon, so add a space if the line starts with one. */
 function dataLine(line: string): string {
   return `data:${line.startsWith(' ') ? ' ' : ''}${line}\n`;
 }

@@ -21,7 +21,7 @@ test('an offset after the end returns status 400', async () => {
   expect([(await readFrom(2)).status, (await readFrom(3)).status]).toEqual([200, 400]);
 });
 
-test('a parameter of the routes for topics is an error, and other unknown parameters are ignored', async () => {
+test('a query parameter that belongs to the topic routes is rejected, and other unknown parameters are ignored', async () => {
   const [mistake, unknown] = await Promise.all(['from=earliest', 'foo=bar'].map((query) => fetch(`${server.url}/v1/stream/chat?${query}`)));
 
   expect([mistake!.status, unknown!.status]).toEqual([400, 200]);

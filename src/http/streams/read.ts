@@ -54,7 +54,7 @@ export class StreamReader {
   async readPage(from: Position): Promise<Page> {
     const { log, tail, state } = this.#stream;
     const { messages, next } = await log.readMessages(tail, from, maxPageBytes);
-    // The tail contains the latest messages, and another client may have fetched it.
+    // Authorize this client, because the latest messages come from the shared tail, which another client may have fetched.
     this.#caller.authorize('read', { topic: log.topic.name });
     const isUpToDate = next >= state.tail;
     const isClosed = isUpToDate && state.isClosed === true;
@@ -90,8 +90,8 @@ export class StreamReader {
   }
 
   /**
-   * Returns the messages from a position on as server-sent events, until the stream is closed or {@link eventStreamMs} have passed. Ends after
-   * an error. The client then connects again, and gets the error. A client that has lost its access also gets an error event.
+   * Yields the messages after a position as server-sent events, until the stream is closed or {@link eventStreamMs} have passed. An error
+   * ends the events, and the client gets the error when it reconnects. A client that has lost its access also gets an error event.
    */
   async *events(from: Position, cursor: string | undefined): AsyncGenerator<string> {
     try {

@@ -149,7 +149,9 @@ export const streamRoutes: readonly Route[] = [
   }),
 ];
 
-/** Parameters of the routes for topics. The protocol requires that a server ignores unknown parameters, but these are mistakes. */
+/**
+ * Query parameters of the topic routes. The protocol requires a server to ignore unknown parameters, but these are rejected as mistakes.
+ */
 const topicParameters = ['from', 'partition', 'limit', 'wait'];
 
 /** @throws HttpProblem 400 */

@@ -56,8 +56,8 @@ export class SharedStreams {
   }
 
   /**
-   * Waits for new batches once for all readers of a stream. Resolves with the same tail if there are none for a few seconds. The requests
-   * have the rights of the first reader, so each reader must authorize its own client afterwards.
+   * Waits for new batches. All readers of a stream share one wait. Resolves with the same tail if no batch arrives for a few seconds. The
+   * Kafka requests use the rights of the first reader, so each reader must authorize its own client afterwards.
    */
   nextTail(log: StreamLog, tail: Tail): Promise<Tail> {
     const key = `${log.topic.id} ${tail.end}`;

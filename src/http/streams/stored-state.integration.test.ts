@@ -31,7 +31,7 @@ beforeAll(async () => {
 });
 afterAll(() => server.close());
 
-test('with any headers in its topic, reading a stream ends after a few requests, and deletes nothing', async () => {
+test('reading a stream ends after a few requests and deletes nothing, whatever headers its topic contains', async () => {
   const number = fc.oneof({ weight: 8, arbitrary: fc.nat(4) }, fc.constantFrom(-1, 0.5, 2 ** 50, 2 ** 53, 1e300));
   let run = 0;
   const { topics } = server.cluster;

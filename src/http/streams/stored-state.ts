@@ -8,7 +8,7 @@ import { streamTopicPattern } from './topic-name.ts';
 export const maxSources = 30;
 /** Number of idempotent producers that a stream remembers. */
 export const maxProducers = 100;
-/** Maximum length of the JSON. Its long values come from HTTP headers, which are much shorter. */
+/** Maximum length of a state as JSON. Its longest values come from HTTP headers, which are far below this limit. */
 const maxLength = 256 * 1024;
 /** The range of a JavaScript date, in milliseconds. */
 const maxTime = 8.64e15;
@@ -24,7 +24,7 @@ const closed = { additionalProperties: false };
 const schema = Type.Object(
   {
     writer: Type.String(),
-    /** Responses have it as a header. */
+    /** Must be a valid header value, because responses return it in a header. */
     contentType: Type.String({ pattern: '^[\\t\\x20-\\x7e\\x80-\\xff]+$' }),
     tail: count,
     isClosed: Type.Optional(Type.Literal(true)),

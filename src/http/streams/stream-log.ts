@@ -9,9 +9,9 @@ import type { InheritedMessages, StreamState } from './stream-state.ts';
 import type { StreamTopic } from './stream-topic.ts';
 
 const [minWaitMs, maxWaitMs] = [100, 5_000];
-/** Maximum pause of a server after it appended first, so that other servers can append. */
+/** Maximum time that a server pauses after it has won a race to append, so that other servers can append too. */
 const maxYieldMs = 50;
-/** Each message counts as at least this size, so that a page cannot have any number of empty ones. */
+/** Each message counts as at least this size, which limits the number of empty messages in a page. */
 const minMessageBytes = 16;
 const random = new SystemRandom();
 let appendCount = 0;
@@ -95,13 +95,16 @@ export class StreamLog {
     return batch && decodeStreamBatch(this.topic.cluster, batch);
   }
 
-  /** The expiry in the first batch, which later writers cannot forge. There is none if that batch was deleted. */
+  /** Reads the expiry from the first batch, which later writers cannot forge. Returns no expiry if that batch was deleted. */
   async expiryAsCreated(): Promise<Pick<StreamState, 'ttl' | 'expiresAt'>> {
     const first = (await this.topic.offsetOf('start')) === 0 ? await this.batchAt(0) : undefined;
     return { ttl: first?.state.ttl, expiresAt: first?.state.expiresAt };
   }
 
-  /** Whether {@link expiryAsCreated} is over. A writer can delay this, but not hasten it, because the latest timestamp counts. */
+  /**
+   * Whether the stream has expired according to {@link expiryAsCreated}. A writer can delay the expiry but not bring it forward, because
+   * the latest timestamp counts.
+   */
   async hasExpiredAsCreated(): Promise<boolean> {
     const { expiresAt, ttl } = await this.expiryAsCreated();
     const now = this.#options.clock.now();
@@ -166,7 +169,10 @@ export class StreamLog {
     }
   }
 
-  /** True if another server has just lost a race against this process, and now tries again. Without a pause, it would lose again. */
+  /**
+   * True if another server has just lost a race against this process, and is retrying. Unless this process pauses, that server would lose
+   * again.
+   */
   #hasBeatenOthers({ end, last }: Tail): boolean {
     return last !== undefined && last.end < end && last.writer.startsWith(this.#options.shared.id);
   }

@@ -31,9 +31,9 @@ const configs = [
 ];
 
 /**
- * The config of a topic whose stream was deleted, but still has forks. A record would not do, because every writer could forge it. A client
- * that may change configs could also delete all records with `retention.ms`. Kafka rejects unknown configs, so this is an unusual value of
- * one that affects only compacted topics.
+ * The topic config that marks a deleted stream that still has forks. The mark is not a record, because any writer could forge a record. A
+ * client that may change configs gains nothing, because it can already delete all records with `retention.ms`. Kafka rejects unknown
+ * configs, so the mark is an unusual value of a config that affects only compacted topics.
  */
 const deletionMark = { name: 'delete.retention.ms', value: '410' };
 

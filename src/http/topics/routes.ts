@@ -125,7 +125,7 @@ export const topicRoutes: readonly Route[] = [
           ...(query.dryRun && { config: (created.configs ?? []).map(settingOfNewTopic) }),
         };
       } catch (error) {
-        // If `replicationFactor` is missing, too few brokers are up for the default. Keep the retriable error in this case.
+        // If the request has no `replicationFactor`, this error means that too few brokers are up for the default. It then stays retriable.
         if (replicationFactor !== undefined && error instanceof KafkaError && error.errorName === 'INVALID_REPLICATION_FACTOR')
           throw new HttpProblem(400, error.errorName, error.message);
         throw error;

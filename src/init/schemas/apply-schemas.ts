@@ -19,7 +19,7 @@ import { describeInvalidSchema, inDependencyOrder, type LocalSchema, resolveLoca
 type Encoders = ReadonlyMap<string, { readonly id: number; readonly schema: ParsedSchema }>;
 
 /**
- * Parses the schemas, and encodes the seed records on trial. Skips schemas that reference something in the registry.
+ * Parses the schemas, and checks that they can encode the seed records. Skips schemas that reference something in the registry.
  * @throws InitError with all mistakes
  */
 export function verifySchemas({ schemas, topics }: Description): void {
@@ -31,7 +31,7 @@ export function verifySchemas({ schemas, topics }: Description): void {
   for (const { schema, owner } of listSchemas(schemas)) {
     if (!schema.references.every(({ local }) => local !== undefined && parsed.has(local))) continue;
     try {
-      // The task does not wait, because it reads nothing from a registry.
+      // These steps can run synchronously, because they read nothing from a registry.
       parsed.set(schema, finishSteps(parseSchema(finishSteps(resolveLocalSchema(schema, needsRegistry) as Steps<never>))));
     } catch (error) {
       if (!(error instanceof RegistryError)) throw error;
@@ -46,7 +46,10 @@ export function verifySchemas({ schemas, topics }: Description): void {
   if (mistakes.length > 0) throw new InitError([...new Set(mistakes)]);
 }
 
-/** Lists all schemas in the order of registration. `owner` is the schema of the description that is or imports each. */
+/**
+ * Lists all schemas in the order of registration. `owner` is the declared schema: either the listed schema itself, or the one that imports
+ * it.
+ */
 function listSchemas(subjects: readonly DescribedSubject[]): { schema: LocalSchema; owner: DescribedSchema }[] {
   const owners = new Map<LocalSchema, DescribedSchema>();
   for (const owner of subjects.flatMap(({ versions }) => versions))
@@ -99,7 +102,9 @@ export async function applySchemas({ schemas, topics }: Description, options: Re
   return encoded;
 }
 
-/** Registers one schema at a time. So a new registry always gives them the same ids, even if several brokers do this at once. */
+/**
+ * Registers the missing schemas one at a time, so that a new registry always assigns the same ids, even if several brokers do this at once.
+ */
 async function registerMissing(subjects: readonly DescribedSubject[], { registry, warn }: RegisterOptions) {
   const registered = new Map<LocalSchema, SubjectVersion>();
   for (const { schema, owner } of listSchemas(subjects)) {

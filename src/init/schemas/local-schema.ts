@@ -43,7 +43,8 @@ export function inferSchemaType(text: string, file = ''): SchemaType {
   const code = blankComments(text).trim();
   if (code === 'true' || code === 'false') return 'JSON';
   if (!code.startsWith('{')) return /^["[]/.test(code) ? 'AVRO' : 'PROTOBUF';
-  // The text may have syntax errors, which only the parser of its format should report. So the first telling keyword decides.
+  // Look for the first keyword that is typical of a format. The text may have syntax errors, which only the parser of its format should
+  // report.
   const [, avro, json] = typicalKeyword.exec(code) ?? [];
   if (avro !== undefined) return 'AVRO';
   return json !== undefined || extension === '.json' || !code.includes('"type"') ? 'JSON' : 'AVRO';
@@ -112,7 +113,7 @@ export function resolveImports(root: LocalSchema, options: ImportOptions): Local
 
 function findImports(text: string): { name: string; line: number; column: number }[] {
   const code = blankComments(text);
-  // The other alternatives skip strings, which may contain the word.
+  // The other alternatives of the pattern skip string literals, which may contain the word `import`.
   const matches = code.matchAll(/\bimport\s*(?:(?:public|weak)\s*)?(["'])([^"'\n]*)\1|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'/g);
   return [...matches].flatMap(({ 2: name, index }) => {
     if (name === undefined) return [];
@@ -172,7 +173,7 @@ export function resolveLocalSchema(
   root: LocalSchema,
   findVersion: (subject: string, version: Version) => Task<SchemaContent>,
 ): Task<SchemaText> {
-  // A reference without a version gets a negative one, which selects its target in this array.
+  // A reference without a version gets a negative version, which identifies its target in this array.
   const targets: (LocalSchema | undefined)[] = [];
   const contentOf = ({ schemaType, schema, references }: LocalSchema): SchemaContent => ({
     schemaType,

@@ -553,7 +553,7 @@ const requestConfigs = [
     '',
     'Overrides max.connections.per.ip for individual IP addresses, as in 10.0.0.1:100,10.0.0.2:200.',
     {
-      // Ignoring a host name with the number 0 would lift a ban.
+      // Reject a host name with the limit 0, because host names are ignored, and that would lift a ban.
       rule: matchingPattern(
         /^([\d.]+|\S*:\S*)\s*:\s*\d{1,10}$|^[\w.-]+\s*:\s*[1-9]\d{0,9}$/,
         'a list of address:number, with an IP address if the number is 0',

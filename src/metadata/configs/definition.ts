@@ -16,14 +16,14 @@ export const configTypeCodes: Readonly<Record<ConfigType, number>> = {
 };
 
 /**
- * Validation rule for a config value, in addition to its type. `text` completes the error message "must be ...". It refuses what Apache
- * Kafka refuses, and otherwise only what endangers data or access. Other unsupported values get a {@link Substitution}.
+ * Validation rule for a config value, in addition to its type. `text` completes the error message "must be ...". A rule refuses only values
+ * that Apache Kafka refuses, or that endanger data or access. Other unsupported values get a {@link Substitution}.
  */
 export interface ConfigRule<Word extends string = string> {
   readonly text: string;
   /** True if only the default is valid, because the broker does not support any other value. */
   readonly isFixed?: true;
-  /** The only values of a config that is a choice. */
+  /** The allowed values, if the config is an enumeration. */
   readonly words?: readonly Word[];
   accepts(value: ConfigValue): boolean;
 }
@@ -206,7 +206,10 @@ export function nearestIn(minimum: number, maximum = Number.POSITIVE_INFINITY): 
   };
 }
 
-/** Like {@link nearestIn}, but replaces 0 and negative numbers with the default. They mean "not set", and a timeout of 1 ms would not work. */
+/**
+ * Like {@link nearestIn}, but replaces 0 and negative numbers with the default. Such numbers mean "not set", and the nearest value, a
+ * timeout of 1 ms, would not work.
+ */
 export function positiveIn(minimum = 1, maximum?: number): Substitution {
   const { reason, apply } = nearestIn(minimum, maximum);
   return { reason, apply: (value) => (Number(value) > 0 ? apply(value) : undefined) };

@@ -37,9 +37,9 @@ export type ConfigReader<Values> = <Name extends keyof Values & string>(name: Na
 export interface ListenerConfigs {
   /** The value for this listener, or else for the broker. */
   get<Name extends ListenerConfigName>(name: Name): BrokerValues[Name];
-  /** @param mechanism a SASL mechanism, whose own value comes first */
+  /** @param mechanism a SASL mechanism. A value that is set for this mechanism takes precedence */
   get<Name extends MechanismConfigName>(name: Name, mechanism: string): BrokerValues[Name];
-  /** Whether any level sets a config, even to its default. */
+  /** Whether the config is set at any level, even to its default value. */
   isSet(name: MechanismConfigName, mechanism: string): boolean;
   /** The value that is set for this listener itself. Use it for limits that apply in addition to those of the broker. */
   own<Name extends ListenerConfigName>(name: Name): BrokerValues[Name] | undefined;

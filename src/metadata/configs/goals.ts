@@ -13,10 +13,13 @@ export interface Goals {
   readonly retired: ReadonlyMap<number, string>;
   /** The data directory of each broker that an operator has removed from the voters. The controller does not make it a voter again. */
   readonly removedVoters: ReadonlyMap<number, string>;
-  /** The replication factor to which the operator allows a retirement to lower partitions. Undefined if it may lower none. */
+  /**
+   * The lowest replication factor that the operator accepts as the result of a retirement. Undefined if a retirement must not lower any
+   * replication factor.
+   */
   readonly minReplicas: number | undefined;
   readonly balance: boolean;
-  /** By topic id, so that a goal never applies to a later topic of the same name. */
+  /** Target replication factors, by topic id, so that a goal never applies to a later topic of the same name. */
   readonly replicationFactors: ReadonlyMap<string, number>;
   /** Bytes per second; see {@link throttledRateOf}. */
   readonly throttledRate: number | undefined;
@@ -75,7 +78,7 @@ export function throttledRateOf(image: MetadataImage, configs: EffectiveConfigs)
   return readGoals(image).throttledRate ?? configs.broker(image, 'replica.move.throttled.rate');
 }
 
-/** Creates the records that change goals. The consent to fewer replicas ends with the last retirement, and the throttle with the last goal. */
+/** Creates the records that change goals. Clears `minReplicas` when the last retirement ends, and the throttle when the last goal ends. */
 export function goalRecords(image: MetadataImage, changes: Partial<Goals>): MetadataRecord[] {
   const goals = { ...readGoals(image), ...changes };
   const pairs = (map: ReadonlyMap<unknown, unknown>) => [...map].slice(-maxGoalEntries).map((pair) => pair.join(':'));
@@ -93,7 +96,10 @@ export function goalRecords(image: MetadataImage, changes: Partial<Goals>): Meta
   );
 }
 
-/** The settings for which a cluster stores a value by itself. That value overrides the start settings, so brokers warn about a difference. */
+/**
+ * Settings for which the cluster stores a value automatically. The stored value overrides the value set at startup, so brokers warn if the
+ * two differ.
+ */
 export const selfStoredConfigs = [
   'min.insync.replicas',
   'controller.quorum.target.voters',
@@ -110,7 +116,7 @@ export function clusterConfigRecords(image: MetadataImage, name: StoredConfigNam
   return [{ name: 'ConfigRecord', value: { resourceType: configResourceCodes.broker, resourceName: '', name, value } }];
 }
 
-/** Creates the records for the first registration of a broker: it is no longer retired, and may start a balance. */
+/** Creates the records for the first registration of a broker. They remove the broker from the retired brokers, and may start a balance. */
 export function newBrokerGoalRecords(image: MetadataImage, configs: EffectiveConfigs, brokerId: number): MetadataRecord[] {
   const { retired, balance } = readGoals(image);
   const isAutomatic = configs.broker(image, 'auto.replica.rebalance.enable');

@@ -75,7 +75,7 @@ const namesByReason: readonly (readonly [reason: string, names: string])[] = [
 
 interface IgnoredSecurityConfigs {
   readonly reason: string;
-  /** Why ignoring any value lets nobody in whom Apache Kafka would keep out. */
+  /** Why it is safe to ignore these configs: no value of them makes Apache Kafka reject a client that this broker accepts. */
   readonly whySafe: string;
   readonly names: string;
 }

@@ -47,8 +47,8 @@ function parseInteger<T>(text: string, min: bigint, max: bigint, as: (value: big
 }
 
 /**
- * The value that takes effect for a text. Returns undefined if the next value in the order of precedence does. It never throws, and ignores
- * bounds, because the metadata log can contain values that Apache Kafka or another version has accepted.
+ * Converts the text of a config to its effective value. Returns undefined if the next value in the order of precedence applies instead.
+ * Never throws, and ignores bounds, because the metadata log can contain values that Apache Kafka or another version has accepted.
  */
 export function effectiveValueOf(
   { type, rule, substitution, default: defaultText }: ConfigDefinition,
@@ -68,7 +68,10 @@ export function readValue(definition: ConfigDefinition, text: string | null | un
   return Math.min(Math.max(Number(value), Number.MIN_SAFE_INTEGER), Number.MAX_SAFE_INTEGER);
 }
 
-/** The text of the value that replaces a text. Returns the text itself if the broker supports it, and undefined for the default. */
+/**
+ * Returns the substitute for an unsupported value, as text. Returns a supported value unchanged, and undefined if the substitute is the
+ * default.
+ */
 export function substituteText({ type, substitution, default: defaultText }: ConfigDefinition, text: string): string | undefined {
   const value = substitution && parseConfigValue(type, text);
   if (value === undefined || String(value) === defaultText) return text;

@@ -41,7 +41,7 @@ test.each([
   expect(warningsFor(name, value)).toEqual([expect.stringContaining(reason)]);
 });
 
-test('a listener prefix on a config of the whole broker causes a warning, at the start and at runtime', () => {
+test('a listener prefix on a broker-wide config causes a warning, at startup and at runtime', () => {
   const silent = [...brokerConfigs.values()].filter(({ name, scope, default: value }) => {
     if (scope !== 'broker') return false;
     const prefixed = `listener.name.clients.${name}`;
@@ -64,7 +64,7 @@ test('the limit of a listener is separate from that of the broker, and can chang
   expect(explainIneffectiveConfig('broker', 'listener.name.open.max.connections', listenerNames)).toBeUndefined();
 });
 
-test('code cannot read a prefix that the definition does not allow, or skip the mechanism', () => {
+test('reading a config with a prefix that its definition forbids, or without its SASL mechanism, does not compile', () => {
   const configs = new EffectiveConfigs({ nodeId: 1 }).ofListener('OPEN');
 
   // @ts-expect-error

@@ -15,7 +15,7 @@ export interface SplitName {
   readonly setting: string;
 }
 
-/** Files of Apache Kafka also have settings for Kerberos. */
+/** Includes GSSAPI, because the config files of Apache Kafka can have settings for Kerberos. */
 const mechanismNames: readonly string[] = [...saslMechanisms, 'GSSAPI'];
 const isMechanism = (text: string) => mechanismNames.includes(text.toUpperCase());
 const isSetting = (name: string) => brokerConfigs.has(name) || ignoredConfigs.has(name);

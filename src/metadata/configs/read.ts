@@ -18,7 +18,10 @@ interface ConfigValues {
 /** The name of a config of any resource. */
 export type ConfigName = keyof (BrokerValues & TopicValues & GroupValues & ClientMetricsValues) | TopicDefaultName;
 
-/** A name that users have chosen may be any string. A name in the code must be that of a config, perhaps with a prefix for a listener. */
+/**
+ * Checks config names at compile time. A literal must be the name of a config, or have a listener prefix. A name that comes from users may
+ * be any string.
+ */
 export type CheckedName<Name extends string> = string extends Name
   ? Name
   : Name extends ConfigName | `listener.name.${string}`
@@ -33,7 +36,7 @@ export interface ConfigTexts extends ReadonlyMap<string, string> {
 
 const tables = { topic: topicConfigs, broker: brokerConfigs, group: groupConfigs, 'client-metrics': clientMetricsConfigs };
 
-/** A list can have thousands of elements, and is read for each partition. So each text is parsed once. */
+/** Caches parsed values, because a list can have thousands of elements, and is read for each partition. */
 const parsed = new WeakMap<object, Map<string, { readonly text: string; readonly value: unknown }>>();
 
 /** All config definitions of a resource type, by name. */

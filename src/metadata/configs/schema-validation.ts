@@ -31,7 +31,7 @@ const configNames = {
 export function readSchemaValidation(configs: ReadonlyMap<string, string>): SchemaValidation | undefined {
   const key = readPart(configs, 'key');
   const value = readPart(configs, 'value');
-  // The registry could not write to its own topic otherwise.
+  // Never validate the registry's own topic, or the registry could not write to it.
   if ((key === undefined && value === undefined) || isManagedByRegistry(configs)) return undefined;
   return { key, value, action: readConfig('topic', configs, 'schema.validation.action') };
 }

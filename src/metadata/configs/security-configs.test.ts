@@ -44,6 +44,6 @@ test.each([
 test.each([
   ['ssl.trustmanager.algorithm', 'SunX509'],
   ['sasl.oauthbearer.jwt.validator.class', 'org.apache.kafka.common.security.oauthbearer.BrokerJwtValidator'],
-])('%s=%s is accepted, because this broker checks the same', (name, value) => {
+])('%s=%s is accepted, because this broker makes the same check', (name, value) => {
   expect(checkBrokerProperties(new Map([[name, value]]), [])).toEqual([]);
 });

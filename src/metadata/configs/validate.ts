@@ -102,7 +102,7 @@ export function checkBrokerProperties(properties: ReadonlyMap<string, string>, l
   const warnings = [...properties].flatMap(([name, value]) => {
     const definition = brokerConfigDefinition(name);
     if (definition === undefined) return explainIgnoredConfig(name);
-    // A placeholder would be taken literally, for example as a password.
+    // Reject placeholders of config providers, because they would be taken literally, for example as a password.
     if (providers.some((provider) => value.includes(`\${${provider}:`)))
       throwInvalidConfig(`${name}: has a placeholder, but config.providers are not supported. Set the value itself`);
     checkValue({ ...definition, name }, value);

@@ -70,7 +70,7 @@ test.each<{ entity: QuotaEntity; quotas: Quotas }>([
   expect(alter(new TestCluster(), [[entity, quotas]])).toEqual(['INVALID_REQUEST']);
 });
 
-test('the first entry of a repeated entity takes effect, and the last name of a repeated type', () => {
+test('if an entity is repeated, its first entry takes effect, and if an entity type is repeated, its last name does', () => {
   const cluster = new TestCluster();
   const entry = (value: number, ...users: string[]) => ({
     entity: users.map((entityName) => ({ entityType: 'user', entityName })),
@@ -88,7 +88,7 @@ test('a connection quota can be set for a host name', () => {
   expect(alter(new TestCluster(), [[{ ip: 'localhost' }, { connection_creation_rate: 1 }]])).toEqual(['NONE']);
 });
 
-test('the results and the parts of their entities have the order of Apache Kafka 4.4.0', () => {
+test('results and their entity components are in the same order as in Apache Kafka 4.4.0', () => {
   const entities: QuotaEntity[] = [{ user: 'b' }, { user: 'z', clientId: 'c' }, { user: 'two' }, { ip: 'localhost' }];
   const entries = entities.map((entity) => ({ entity: quotaEntityParts(entity), ops: [] }));
 

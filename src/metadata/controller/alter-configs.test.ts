@@ -51,7 +51,7 @@ test('a client cannot copy a goal from another cluster, and AlterConfigs keeps t
   expect(readGoals(cluster.image).retiring).toEqual([2]);
 });
 
-test('AlterConfigs keeps the record of declared users, so that a removed one does not return', () => {
+test('AlterConfigs keeps the list of users that init files have declared, so that a removed user is not created again', () => {
   const cluster = createClusterWithTopic();
   changeConfigs(cluster, brokerType, '', [['cluster.init.users', append, 'hash']]);
   const resources = [{ resourceType: brokerType, resourceName: '', configs: [] }];

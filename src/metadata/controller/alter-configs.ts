@@ -48,8 +48,8 @@ interface ResourceChange {
 }
 
 /**
- * AlterConfigs: replaces all configs of a resource. Configs that are not in the request return to their defaults. Goals stay, and so do
- * the record of declared users and ACLs, and the mark of the schema registry.
+ * AlterConfigs: replaces all configs of a resource. Configs that are not in the request return to their defaults. The exceptions are goals,
+ * the lists of declared users and ACLs, and the config that marks the topic of the schema registry.
  */
 export function alterConfigs(state: ControllerState, request: AlterConfigsRequest): Steps<Decision<AlterConfigsResponseInput>> {
   return alterResources(state, request, ({ configs }, change) => {

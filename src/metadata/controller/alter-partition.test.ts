@@ -38,7 +38,7 @@ test.each([
   expect(cluster.partition('orders')).toMatchObject({ leader: 2, isr: [2], elr });
 });
 
-test('after a step-down for a replica that was not eligible, the shorter logs cannot be elected (C1)', () => {
+test('after a leader steps down for a replica that was not eligible, replicas with shorter logs cannot be elected (C1)', () => {
   const cluster = createReplicatedCluster();
   cluster.alterPartition('orders', [1, 2]);
 

@@ -74,7 +74,7 @@ function changeIsr(
   records: MetadataRecord[],
 ): Row {
   const target = { isr: isr.map(({ brokerId }) => brokerId), leaderRecoveryState: requested.leaderRecoveryState };
-  // A leader steps down for a replica that is not eligible only if the eligible ones lack its records.
+  // If a leader steps down for a replica that is not eligible, the eligible replicas lack that replica's records. So they count as unclean.
   const eligible = [...partition.isr, ...partition.elr];
   const shorter = requested.lacksRecords ? partition.isr : [];
   const uncleanReplicas = target.isr.some((id) => eligible.includes(id)) ? shorter : eligible;

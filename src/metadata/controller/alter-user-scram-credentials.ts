@@ -77,8 +77,9 @@ function upsertionRecord(upsertion: Upsertion): MetadataRecord {
 }
 
 /**
- * Removes the other credentials of a password that was set for all mechanisms, when a client changes only one. The controller cannot update
- * them, because it never sees the password. Credentials that were set one by one are independent, as in Kafka.
+ * Removes a user's other SCRAM credentials when a client changes only one mechanism of a password that was set for all mechanisms. The
+ * controller cannot update these credentials, because it never sees the password. Credentials that were set one by one are independent, as
+ * in Kafka.
  */
 function endSharedPassword({ image }: ControllerState, upsertion: Upsertion): MetadataRecord[] {
   // This client changes the other mechanisms itself, and may be logged in with one of them.

@@ -96,7 +96,10 @@ function* continueControlledShutdown(
   };
 }
 
-/** Stores which replicas of the broker are damaged. A damaged leader thereby gets a successor, if an in-sync replica is intact. */
+/**
+ * Stores which replicas of the broker are damaged. If a damaged replica is the leader, an intact in-sync replica becomes its successor, if
+ * there is one.
+ */
 function* damageRecords(state: ControllerState, { brokerId, damageChanges }: BrokerHeartbeatRequest): Steps<MetadataRecord[]> {
   const records = new Map<PartitionImage, MetadataRecord>();
   for (const { topicId, partition: index, isDamaged } of damageChanges) {

@@ -201,7 +201,7 @@ test('a heartbeat can cordon only directories of its broker', () => {
   expect(cluster.image.brokers.get(1)!.cordonedDirectories).toEqual(directories);
 });
 
-test('UnregisterBroker removes a stopped broker, and with a warning a running one, whose partitions get other leaders', () => {
+test('UnregisterBroker removes a stopped broker, and removes a running broker with a warning and moves its leaderships', () => {
   const cluster = new TestCluster().startBrokers(1, 2, 3);
   cluster.createTopics([createTopicRequest('orders', { replicationFactor: 3 })]);
   const unregister = (brokerId: number) => cluster.execute(unregisterBroker(cluster.controller, { brokerId })).errorCode;

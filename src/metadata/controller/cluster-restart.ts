@@ -14,7 +14,7 @@ import type { ControllerState } from './state.ts';
 const minPartitions = 1000;
 /** Maximum time that a stopping broker waits for the others to stop too. */
 const maxStopWaitMs = 150;
-/** Time after the election of the controller until which brokers stay fenced if others are still starting. */
+/** Maximum time after a controller election for which brokers stay fenced while other brokers are still starting. */
 const maxStartWaitMs = 1000;
 
 /** Finds all unfenced brokers if every one of them wants to stop; undefined if some brokers keep running. */

@@ -41,8 +41,8 @@ export interface ControllerApi<A extends Api = Api> {
    */
   readonly allBrokers?: {
     /**
-     * Names of what the request changes: its topics, or a kind of metadata such as {@link changedAcls}. If the request changes nothing, for
-     * example because it is a retry, the response waits until all brokers have applied the last change with one of these names.
+     * Names of what the request changes: its topics, or a kind of metadata such as {@link changedAcls}. A request may change nothing, for
+     * example if it is a retry. Its response then waits until all brokers have applied the last change with one of these names.
      */
     readonly names?: (request: RequestOf<A>) => readonly string[];
     /** Adds this error to every successful result in the response. Called if some brokers have not applied the change in time. */

@@ -489,7 +489,7 @@ describe('with thousands of partitions', () => {
     expect(calls).toBe(decisions);
   });
 
-  test('if other changes interrupt a large change repeatedly, they wait until it is appended, and it does not block the event loop', async () => {
+  test('after repeated interruptions, a large change makes other changes wait, but does not block the event loop', async () => {
     const test = await startCluster();
     const { clock } = test.world.node('controller').platform;
     const names: string[] = [];

@@ -47,11 +47,11 @@ export interface ControllerServiceOptions {
  * Maximum size of the records of one request. All records of a request form one batch, which must be small enough for followers to fetch.
  */
 const maxBatchBytes = 8 * 1024 * 1024;
-/** Number of times that other changes can interrupt a large change. Then they wait until the large change is appended. */
+/** Number of times that other changes can interrupt a large change. After that, other changes wait until the large change is appended. */
 const maxInterruptions = 3;
 /**
- * Number of attempts to prepare a change with pauses. Other events than changes can also interrupt it, such as a broker that wants
- * to stop. The next attempt runs without pauses, so that the change does not wait forever.
+ * Number of attempts to prepare a change with pauses. After that, the change is prepared without pauses, so that it does not wait forever.
+ * This limit is needed because other events can interrupt a change too, such as a broker that wants to stop.
  */
 const maxAttemptsWithPauses = 10;
 /** Timeout of requests that do not specify one. */
@@ -88,7 +88,7 @@ interface ActiveController {
   /** True if this controller has appended its first records; see {@link Controller.bootstrap}. */
   bootstrapped: boolean;
   periodicTasks: PeriodicTasks | undefined;
-  /** Resolves when the large change is appended for which all other changes must wait. Undefined if there is none. */
+  /** Set while all other changes must wait for a large change. Resolves when the large change is appended. */
   urgentChange: Promise<void> | undefined;
 }
 
@@ -291,11 +291,11 @@ export class ControllerService {
   }
 
   /**
-   * Lets the controller decide, and appends the resulting metadata records. The scheduler can pause the preparation, but the
-   * records are appended as one batch. If anything changes in the meantime on which
-   * decisions depend, the controller decides again. After {@link maxInterruptions}, other changes wait for this one.
+   * Lets the controller decide, and appends the resulting metadata records. The scheduler can pause the preparation, but the records are
+   * appended as one batch. If an input of the decision changes during a pause, the controller decides again. After {@link
+   * maxInterruptions}, other changes wait for this one.
    * @param options.names what the decision changes; see {@link ActiveController.lastChanges}
-   * @param options.dependsOn returns what only this decision depends on
+   * @param options.dependsOn returns the inputs that are specific to this decision
    * @returns the offset of the last record; undefined if there are no records
    * @throws KafkaError NOT_CONTROLLER if this node is no longer the active controller, or is shutting down
    */
@@ -534,8 +534,8 @@ function findLastChange(names: readonly string[], { lastChanges, startOffset }: 
 
 /**
  * Runs a step before the records of a request are appended. Converts an AssertionError to a KafkaError, so that only this request fails if
- * its records contradict the metadata. An AssertionError would stop the broker. When the client retried the request, it would stop the next
- * controller too.
+ * its records contradict the metadata. Otherwise, the error would stop this broker, and the client's retry would stop the next controller
+ * too.
  */
 function rejectContradictions<T>(step: () => T): T {
   try {

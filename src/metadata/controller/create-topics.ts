@@ -113,7 +113,7 @@ function checkTopicName(state: ControllerState, name: string): void {
 }
 
 /**
- * Checks that the disk can store the partition directories of a topic, apart from those of all other topics.
+ * Checks that the disk can store the partition directories of a topic, and that their names do not collide with those of other topics.
  * @param requested lowercase names of the topics that the same request creates
  */
 function checkNameOnDisk(state: ControllerState, name: string, requested: ReadonlySet<string>): void {

@@ -49,7 +49,7 @@ test.each([
   expect(partitionOf(cluster)).toMatchObject(expected);
 });
 
-test('short phases neither set nor clear the mark of a slow disk, and neither does a new controller', () => {
+test('a disk is neither marked as slow nor unmarked by a short change in its fsync times, or by a new controller', () => {
   const cluster = createReplicatedCluster();
   const [slow, fast] = [
     [400, 1, 1],
@@ -100,7 +100,7 @@ test.each([
   { when: 'it is five times as slow as the first ever was', times: [1, 2000, 1], marked: [2] },
   { when: 'the first is dead', times: [undefined, 400, 1], marked: [2] },
   { when: 'the first has recovered', times: [1, 400, 1], marked: [] },
-])('a second slow disk leaves the mark on $marked when $when', ({ times, marked }) => {
+])('with two slow disks, the marked brokers are $marked when $when', ({ times, marked }) => {
   const cluster = createReplicatedCluster();
   report(cluster, 15, [400, 1, 1]);
 
@@ -109,7 +109,7 @@ test.each([
   expect(report(cluster, 1, times)).toEqual(marked);
 });
 
-test('a new controller marks no second disk', () => {
+test('a new controller does not mark a second disk as slow', () => {
   const cluster = createReplicatedCluster();
   report(cluster, 15, [1, 400, 1]);
 
@@ -118,7 +118,7 @@ test('a new controller marks no second disk', () => {
   expect(report(cluster, 60, [400, 400, 1])).toEqual([2]);
 });
 
-test('a second disk that was slow beside the marked one gets the mark when the first recovers', () => {
+test('if two disks are slow at the same time, the second disk is marked when the first one recovers', () => {
   const cluster = createReplicatedCluster();
   report(cluster, 15, [800, 1, 1]);
   expect(report(cluster, 55, [800, 400, 1])).toEqual([1]);
@@ -126,7 +126,7 @@ test('a second disk that was slow beside the marked one gets the mark when the f
   expect(report(cluster, 5, [1, 400, 1])).toEqual([2]);
 });
 
-test('for an hour after slowness has followed the leaders, only a much slower disk is marked', () => {
+test('if moving the leaders makes another disk slow, only a much slower disk is marked during the next hour', () => {
   const cluster = createReplicatedCluster();
   report(cluster, 15, [400, 1, 1]);
   report(cluster, 15, [1, 400, 1]);
@@ -138,7 +138,7 @@ test('for an hour after slowness has followed the leaders, only a much slower di
   expect(report(cluster, 100, [400, 1, 1])).toEqual([1]);
 });
 
-test('a disk that is slow again after its return must be fast for ten minutes', () => {
+test('a disk that is marked as slow again soon after it recovered must be fast for ten minutes to be unmarked', () => {
   const cluster = createReplicatedCluster();
   report(cluster, 15, [400, 1, 1]);
   expect(report(cluster, 35, [1, 1, 1])).toEqual([]);

@@ -5,9 +5,9 @@ const slowFloorMs = 100;
 const slowRatio = 5;
 /** How long a verdict must last before the controller acts on it. Each change moves leaders, which disturbs clients. */
 const confirmationMs = { slow: 12_000, normal: 30_000, normalAgain: 600_000 };
-/** An older heartbeat says nothing about the disk. */
+/** Fsync times in heartbeats that are older than this are ignored. */
 const maxReportAgeMs = 6000;
-/** For how long the controller remembers a move that has not helped. */
+/** How long the controller remembers that moving leaders has not helped. */
 const memoryMs = 3_600_000;
 
 /** `unknown`: measurements are missing, or the disk is between the limits of the other two verdicts. */
@@ -31,7 +31,7 @@ interface Report {
   readonly at: number;
   readonly syncMs: number | undefined;
   readonly lastKnownSyncMs: number | undefined;
-  /** The longest fsync time for which the broker was judged slow, in the phase that has led to its mark. 0 if there is none. */
+  /** The highest fsync time that was judged slow, during the period that led to the broker being marked as slow. 0 if there is none. */
   readonly worstMs: number;
   readonly verdict: Verdict;
   readonly verdictSince: number;
@@ -44,20 +44,23 @@ interface Mark {
 }
 
 /**
- * Decides from the fsync times in heartbeats which broker, at most one, has a slow disk. Unlike sessions, the times survive fencing,
- * because a very slow disk also hangs at times.
+ * Marks at most one broker as having a slow disk, based on the fsync times in heartbeats. Unlike sessions, these times are kept when a
+ * broker is fenced, because a very slow disk also hangs at times.
  */
 export class DiskComparison {
   readonly #reports = new Map<number, Report>();
-  /** The fsync time that the load of the leaders has caused on one disk after another. */
+  /** The fsync time that is caused by load and not by a bad disk, because it followed the leaders from one disk to the next. */
   #load = { syncMs: 0, until: 0 };
-  /** When each broker has last lost its mark. A disk that is fast only without load would take its leaders back every minute. */
+  /** When each broker was last unmarked. Without this, a disk that is fast only without load would get its leaders back every minute. */
   readonly #clearedAt = new Map<number, number>();
 
-  /** Notes the fsync time in a heartbeat. @returns the sender's mark, or another broker's mark that must be cleared first */
+  /**
+   * Records the fsync time of a heartbeat. @returns the mark that the sender should have, or the mark of another broker that must be
+   * cleared first
+   */
   report(image: MetadataImage, broker: BrokerImage, syncMs: number | undefined, now: number): Mark {
     const peers = image.brokers.all().filter(({ id }) => id !== broker.id);
-    // Old measurements can only clear a mark, so that a broker also returns while its peers are idle.
+    // Use old measurements of peers only to clear a mark, never to set one. A broker can then be unmarked even while its peers are idle.
     const peersMs = peers.map((peer) => this.#recentReport(peer, now)?.[broker.hasSlowDisk ? 'lastKnownSyncMs' : 'syncMs']);
     const verdict = judgeDisk(syncMs, peersMs);
     const previous = this.#recentReport(broker, now);
@@ -83,16 +86,20 @@ export class DiskComparison {
     return this.#endsMark(marked, syncMs!, verdictSince, now) ? { broker: marked, hasSlowDisk: false } : unchanged;
   }
 
-  /** Whether a mark ends because a second disk is slow: the marked broker is gone, its disk is by far the better one, or it has recovered. */
+  /**
+   * Whether to unmark a broker because a second disk is slow. True if the marked broker is gone, has recovered, or has a much faster disk
+   * than the second one.
+   */
   #endsMark(marked: BrokerImage, secondMs: number, secondSince: number, now: number): boolean {
     const first = this.#recentReport(marked, now);
     if (first === undefined) return true;
     const isMuchSlower = first.worstMs > 0 && secondMs >= slowRatio * first.worstMs;
     if (!isMuchSlower && first.verdict !== 'normal') return false;
-    // Unless both were slow together, the slowness has followed the leaders. Another move would only carry it on.
+    // Unless both disks were slow at the same time, the cause is the load of the leaders. Moving them again would only slow down the next
+    // disk.
     const wereBothSlow = first.verdictSince - secondSince > confirmationMs.slow;
     if (!isMuchSlower && !wereBothSlow) this.#load = { syncMs: Math.max(secondMs, first.worstMs), until: now + memoryMs };
-    // The next heartbeat of the first broker must not take the mark back.
+    // Restart the confirmation time, so that the next heartbeat of the first broker does not mark it again.
     this.#reports.set(marked.id, { ...first, verdictSince: now });
     return true;
   }

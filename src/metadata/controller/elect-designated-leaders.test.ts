@@ -32,7 +32,7 @@ test('the designated replica becomes the leader, and its epoch counts as unclean
   expect(cluster.partition('orders').uncleanLeaderEpoch).toBe(-1);
 });
 
-test('an unclean election with ElectLeaders also counts as accepted', () => {
+test('an unclean election with ElectLeaders also sets uncleanLeaderEpoch, because the operator has accepted the loss', () => {
   const cluster = createClusterWithoutLeader();
 
   cluster.elect('orders', 'unclean');

@@ -9,8 +9,8 @@ import { type ControllerState, type Decision, isActive } from './state.ts';
 type Designation = RequestOf<typeof api>['partitions'][number];
 
 /**
- * ElectDesignatedLeaders: elects the replicas that an operator has chosen, whatever records they have. An election fails if the partition
- * has had a leader, or the broker has restarted, since the operator saw the replicas.
+ * ElectDesignatedLeaders: elects the replicas that an operator has chosen, whatever records they have. The operator's view must be current:
+ * an election fails if the partition has had a leader in the meantime, or the broker has restarted.
  */
 export function electDesignatedLeaders(state: ControllerState, request: RequestOf<typeof api>): Decision<ResponseInput<typeof api>> {
   const records = new Map<PartitionImage, MetadataRecord>();

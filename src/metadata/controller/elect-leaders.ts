@@ -75,7 +75,7 @@ function afterHandovers(response: ElectLeadersResponseInput, image: MetadataImag
 
 /**
  * Makes preferred replicas the leaders again if they are in sync, for up to {@link maxRebalancedPartitions} partitions.
- * @param mayLead asked for each election, with the id of the broker that would lead
+ * @param mayLead called before each election, with the id of the broker that would lead
  */
 export function* balanceLeaders(state: ControllerState, mayLead: (brokerId: number) => boolean = () => true): Steps<MetadataRecord[]> {
   const records: MetadataRecord[] = [];

@@ -45,7 +45,7 @@ test.each([
   expect(decision.finalResponse!(cluster.image)!.replicaElectionResults[0]!.partitionResult).toMatchObject([{ errorCode }]);
 });
 
-test('a late copy of a proposal elects nobody, even if the first copy has changed nothing', () => {
+test('a delayed duplicate of a request that ends a handover elects no leader, even if the original changed nothing', () => {
   const cluster = createCluster();
   cluster.alterPartition('orders', [1, 2]);
   const request = cluster.alterPartitionRequest('orders', [1, 2], { successor: 3 });
@@ -55,7 +55,7 @@ test('a late copy of a proposal elects nobody, even if the first copy has change
   expect(cluster.partition('orders').leader).toBe(1);
 });
 
-test('a reassignment keeps its successor after a cancelled handover, and loses it when it is cancelled itself', () => {
+test('the successor chosen by a reassignment stays if the handover is cancelled, but not if the reassignment is cancelled', () => {
   const cluster = createReplicatedCluster();
   cluster.reassign('orders', [3, 2]);
   cancel(cluster);

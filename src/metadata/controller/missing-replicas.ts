@@ -30,7 +30,7 @@ export function internalReplicationFactor({ configs, image }: MetadataView, topi
  */
 export function* addMissingReplicas(state: ControllerState, added: BrokerImage): Steps<MetadataRecord[]> {
   const before = state.image.brokers.all().length;
-  // A cluster that has retired a broker has the replicas that its operator has chosen.
+  // Count retired brokers too. After a retirement, the cluster already has the replicas that its operator has chosen.
   if (before + readGoals(state.image).retired.size >= state.settings.expectedBrokers) return [];
   const view = applyToView(state, [brokerRecord(added)]);
   const factor = (topic: string) =>

@@ -109,7 +109,10 @@ export function topicConfigWarnings(topic: string, configs: ReadonlyMap<string, 
   return [...warnings, { fields: { topic, minInsyncReplicas, replicationFactor }, message }];
 }
 
-/** Creates a warning for each config that is stored, but is replaced or has no effect. The values of the latter may be secrets. */
+/**
+ * Creates a warning for each stored config whose value is replaced, or that has no effect. The warning omits the value of a config without
+ * effect, because it may be a secret.
+ */
 export function ineffectiveConfigWarnings(
   resource: ConfigResource,
   name: string,

@@ -37,7 +37,10 @@ export interface PartitionTarget {
   readonly removingReplicas?: readonly number[];
   readonly leaderRecoveryState?: number;
   readonly damagedReplicas?: readonly number[];
-  /** The leader has ended its handover. This replica has all its records; -1 if it has cancelled. */
+  /**
+   * Set when the leader has ended its handover: the replica that has all the leader's records, or -1 if the leader has cancelled the
+   * handover.
+   */
   readonly handedOverTo?: number;
   /** New data directories of replicas, by broker id. */
   readonly directories?: ReadonlyMap<number, string>;
@@ -206,7 +209,10 @@ interface ElectionRules {
   readonly isUncleanAllowed: () => boolean;
 }
 
-/** Chooses among the live replicas with all committed records. Damage weighs more than a slow disk, because it stops readers. */
+/**
+ * Chooses the best leader among the live replicas that have all committed records. A slow disk is preferred to a damaged log, because
+ * damage stops readers.
+ */
 function findBestLeader({ leader, isr, elr, replicas, lastKnownElr }: PartitionImage, rules: ElectionRules): number | undefined {
   const holdsAll = (id: number) => (isr.length === 0 ? elr : isr).includes(id) && rules.mayLead(id);
   let best = [...(rules.isPreferred ? [replicas[0]!] : []), leader, ...lastKnownElr, ...replicas].filter(holdsAll);
@@ -230,7 +236,8 @@ function electLeader(draft: MutablePartition, withElr: boolean, rules: ElectionR
     draft.elr = elr.filter((id) => !draft.isr.includes(id));
     return;
   }
-  // No replica is known to have all committed records. A single replica has the most; others wait for unclean-recovery.ts.
+  // No replica is known to have all committed records. If the partition has only one replica, that replica has the most. Other partitions
+  // wait for unclean-recovery.ts.
   const isLossAccepted = isUncleanAllowed();
   const mayUseLastKnown = withElr && isr.length + elr.length === 0 && (isLossAccepted || replicas.length === 1);
   const lastKnown = mayUseLastKnown ? lastKnownElr.filter((id) => replicas.includes(id)) : [];

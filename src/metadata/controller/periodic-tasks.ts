@@ -18,7 +18,7 @@ export interface PeriodicTasksOptions {
   readonly canReach?: ((brokerId: number) => Promise<boolean>) | undefined;
   /**
    * Creates records, appends them to the metadata log and applies them.
-   * @param dependsOn returns what only these records depend on. If it changes, the records are created again.
+   * @param dependsOn returns the inputs that are specific to these records. If they change, the records are created again.
    * @throws if the append fails
    */
   readonly change: (createRecords: () => MaybeSteps<MetadataRecord[]>, dependsOn?: () => unknown) => Promise<readonly MetadataRecord[]>;
@@ -92,7 +92,10 @@ export class PeriodicTasks {
     });
   }
 
-  /** An in-sync replica has only shown that it can reach its leader. As a leader, it must be reachable itself. */
+  /**
+   * Elects preferred leaders, but only on brokers to which the controller can connect. Being in sync shows only that a replica can reach
+   * its leader, not that it is reachable itself.
+   */
   async electPreferredLeaders(): Promise<void> {
     const { nodeId, controller, change, log, canReach } = this.#options;
     const wanted = new Set<number>();

@@ -54,7 +54,7 @@ test('in any cluster, leaders go round-robin in id order, and each partition has
   );
 });
 
-test('in any cluster, no chain of follower moves makes a topic more even without costing a partition a rack', () => {
+test('in any cluster, no sequence of follower moves spreads a topic more evenly without putting a partition in fewer racks', () => {
   fc.assert(
     fc.property(placements, ({ brokers, live, old, placed }) => {
       const counts = countReplicas([...old, ...placed]);

@@ -1,6 +1,6 @@
 /**
- * Replica placement for new partitions. It first decides how many replicas each broker gets, and then of which partitions. Choosing the
- * emptiest broker for each partition is not enough, because the racks may leave the last partitions no choice.
+ * Replica placement for new partitions. First decides how many replicas each broker gets, and then to which partitions they belong.
+ * Choosing the emptiest broker for each partition is not enough, because the rack rule may leave no choice for the last partitions.
  */
 import assert from 'node:assert/strict';
 import { rotate } from '#notation';
@@ -24,7 +24,7 @@ export interface NewPartitions {
 }
 
 interface Rack {
-  /** Number of replicas that its brokers must still get. */
+  /** Number of replicas that must still be assigned to the brokers of this rack. */
   due: number;
   /** Whether it has a replica of the current partition. */
   isChosen: boolean;
@@ -33,9 +33,9 @@ interface Rack {
 interface Candidate {
   readonly id: number;
   readonly rack: Rack;
-  /** Number of replicas of the topic, including those that are due. */
+  /** Number of replicas of the topic on this broker, including those that must still be assigned. */
   replicas: number;
-  /** Number of replicas that it must still get, and how many of them are followers. */
+  /** Number of replicas that must still be assigned to this broker, and how many of them are followers. */
   due: number;
   dueFollowers: number;
   /** Whether it has a replica of the current partition. */
@@ -98,7 +98,8 @@ function chooseFirstLeader(firstPartition: number, count: number, live: readonly
 /** Decides how many followers each broker gets. Fills the brokers level by level, as far as their racks allow. */
 function reserveFollowers(brokers: readonly Candidate[], partitions: number, replicationFactor: number): void {
   let followers = partitions * (replicationFactor - 1);
-  // A rack holds one replica of each partition. Only the replicas for which no rack is left may exceed that.
+  // A rack holds at most one replica of each partition, unless there are fewer racks than replicas. Count the replicas that must share a
+  // rack.
   let rackMates = partitions * Math.max(0, replicationFactor - new Set(brokers.map(({ rack }) => rack)).size);
   for (let level = Math.min(...brokers.map(({ replicas }) => replicas)); followers > 0; level++) {
     for (const broker of brokers) {
@@ -119,8 +120,8 @@ function reserveReplica(broker: Candidate): void {
 }
 
 /**
- * Chooses the replicas of one partition among those that are due. Brokers and racks that need all remaining partitions come first, so the
- * later partitions always have a solution.
+ * Chooses the replicas of one partition among the brokers that must still get replicas. Brokers and racks that need a replica of every
+ * remaining partition come first, so that the later partitions can always be placed.
  * @param round the leader, and then the other live brokers
  * @param remaining number of partitions without replicas, including this one
  */

@@ -37,7 +37,9 @@ const operations: Record<string, (cluster: TestCluster) => { errorCode: string; 
   'AlterConfigs without cleanup.policy': (cluster) => replace(cluster, [{ name: 'segment.ms', value: '5' }]),
 };
 
-test.each(Object.entries(operations))('%s fails for the topic of the registry, until its mark is removed', (_name, operation) => {
+test.each(
+  Object.entries(operations),
+)('%s fails for the topic of the schema registry, until schema.registry.managed is removed', (_name, operation) => {
   const cluster = createCluster();
 
   const refused = operation(cluster);
@@ -47,7 +49,7 @@ test.each(Object.entries(operations))('%s fails for the topic of the registry, u
   expect(operation(cluster).errorCode).toBe('NONE');
 });
 
-test('AlterConfigs keeps the mark unless it sets the mark to false', () => {
+test('AlterConfigs keeps schema.registry.managed unless the request sets it to false', () => {
   const cluster = createCluster();
   const marked = () => cluster.image.configs.of('topic', '_schemas').get(mark.name);
 
@@ -55,7 +57,7 @@ test('AlterConfigs keeps the mark unless it sets the mark to false', () => {
   expect([replace(cluster, [{ ...mark, value: 'false' }]).errorCode, marked()]).toEqual(['NONE', 'false']);
 });
 
-test('a topic that is not compacted cannot get the mark', () => {
+test('schema.registry.managed cannot be set for a topic that is not compacted', () => {
   expect(createCluster([mark]).image.topics.byName('_schemas')).toBeUndefined();
   expect(change(createCluster([]), mark.name, 0, 'true').errorCode).toBe('INVALID_CONFIG');
 });

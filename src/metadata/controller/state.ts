@@ -11,7 +11,10 @@ import type { BrokerSessions } from './sessions.ts';
 export interface Decision<Response> {
   readonly records: readonly MetadataRecord[];
   readonly response: Response;
-  /** Set if the records start something that ends later. Returns the response for committed metadata in which it has ended. */
+  /**
+   * Set if the records start an operation that ends later. Returns the response once the committed metadata shows that the operation has
+   * ended, and undefined until then.
+   */
   readonly finalResponse?: (image: MetadataImage) => Response | undefined;
   /** Logged after the records are appended. */
   readonly warnings?: readonly Warning[];
@@ -66,8 +69,9 @@ export interface ControllerState {
   /** Offset of the next record in the metadata log. */
   readonly nextOffset: bigint;
   /**
-   * The metadata offset that a broker must apply before it is unfenced. Clients may then use it, so it must know each topic change that was
-   * confirmed to a client. It must also know that it was fenced, or it would act as the leader of its former partitions.
+   * The metadata offset that a broker must apply before it is unfenced. Clients can use an unfenced broker, so the broker must know each
+   * topic change that was confirmed to a client. It must also know that it was fenced, or it would act as the leader of its former
+   * partitions.
    */
   offsetToUnfence(brokerId: number): bigint;
   /** Returns the existing topics whose names differ from this one only in '.' and '_', and in case if the disk ignores case. */

@@ -41,7 +41,7 @@ test('a tiered topic cannot become compacted, and stops tiering only with remote
   expect(cluster.partition('orders').tieredLogStartOffset).toBe(-1n);
 });
 
-test('an outdated cut neither starts tiering nor, after an election, deletes records', () => {
+test('an outdated cut does not start tiering, and a cut from before a leader election does not delete records', () => {
   const { cluster, raise } = createTieredTopic();
   const first = cluster.partition('orders');
   cluster.alterPartition('orders', [1, 2]);

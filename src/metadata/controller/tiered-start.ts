@@ -20,8 +20,9 @@ export interface TieredStart {
 }
 
 /**
- * Marks a partition as tiered, or raises its log start offset. Returns undefined if it has another leader than in the cut, because its log
- * may be shorter now. Marking also needs the same partition epoch, or it could bring back records that were deleted since the cut.
+ * Marks a partition as tiered, or raises its log start offset. Returns undefined if the leader epoch has changed since the cut, because the
+ * log may be shorter now. Marking also needs an unchanged partition epoch. Otherwise, it could bring back records that were deleted since
+ * the cut.
  */
 export function tieredStartRecord(image: MetadataImage, start: TieredStart): MetadataRecord | undefined {
   const { topicId, offset, leaderEpoch, partitionEpoch } = start;

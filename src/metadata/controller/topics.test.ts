@@ -166,7 +166,7 @@ test("two topics cannot have names that differ only in '.' and '_', unless one r
   expect(cluster.createTopics([createTopicRequest('a_b')])[0]).toMatchObject({ errorCode: 'NONE' });
 });
 
-test('the controller keeps nothing for the collision check of a deleted topic', () => {
+test('the controller forgets a deleted topic in its check for colliding names', () => {
   const cluster = createClusterOfThree();
   cluster.createTopics([createTopicRequest('a.b')]);
 

@@ -16,7 +16,10 @@ export interface LogPosition {
   readonly logEndOffset: bigint;
 }
 
-/** Positive if log `a` is more recent than log `b`. Retention can empty a log, which then keeps only its end offset. */
+/**
+ * Compares two logs. The result is positive if `a` is more recent than `b`. A log that retention has emptied has no epoch, so only the end
+ * offsets are compared then.
+ */
 export function compareLogPositions(a: LogPosition, b: LogPosition): number {
   const byEpoch = a.lastEpoch < 0 || b.lastEpoch < 0 ? 0 : a.lastEpoch - b.lastEpoch;
   return byEpoch || Number(a.logEndOffset - b.logEndOffset);
@@ -27,7 +30,7 @@ export function needsUncleanRecovery({ leader, isr, elr }: PartitionImage): bool
   return leader === -1 && isr.length + elr.length === 0;
 }
 
-/** Elects leaders for those of the reported partitions whose other replicas have reported too. */
+/** Elects a leader for each reported partition, if all its other replicas have reported their logs too. */
 export function* uncleanRecoveryRecords(state: ControllerState, reported: readonly ReportedLog[]): Steps<MetadataRecord[]> {
   const { image, sessions } = state;
   const records = new Map<PartitionImage, MetadataRecord>();

@@ -72,7 +72,8 @@ export function* changeGoals(view: MetadataView, request: Request, voterIds: rea
   };
   const fewerReplicas = isRetirement ? yield* findFewerReplicas(applyToView(view, goalRecords(image, goals)).image) : [];
   const [first] = fewerReplicas;
-  // An earlier consent covers only a repeated request. It may have been given for other brokers and other topics.
+  // An earlier consent to fewer replicas counts only if the same request is repeated. It may have been given for other brokers and other
+  // topics.
   const hasConsent = retiring.length === before.retiring.length && staying >= (before.minReplicas ?? Number.POSITIVE_INFINITY);
   if (first === undefined || hasConsent) return { records: goalRecords(image, goals), fewerReplicas };
   if (!request.allowFewerReplicas && !request.validateOnly) {
@@ -130,7 +131,8 @@ function* cancelGoals(view: MetadataView, request: Request, topicIds: ReadonlySe
   for (const topic of image.topics.all()) {
     for (const partition of topic.partitions) {
       if (!isReassigning(partition) || !servesGoals(before, topic, partition)) continue;
-      // The move of a cancelled retirement may give up replicas or racks, so the other goals must plan it again.
+      // Revert the moves of a cancelled retirement, because they may reduce the number of replicas or racks. The other goals then plan
+      // their own moves.
       const drainsStayingBroker = partition.removingReplicas.some((id) => before.retiring.includes(id) && !stays(id));
       if (drainsStayingBroker || !servesGoals(after, topic, partition)) records.push(...revertRecords(view, topic, partition));
     }

@@ -25,7 +25,8 @@ export class DraftBroker {
   }
 
   /**
-   * Picks a suitable partition of this broker with a low rank. Of many partitions it compares only a sample, to keep each move fast.
+   * Picks a suitable partition of this broker with a low rank. If the broker has many partitions, compares only a sample, to keep each move
+   * fast.
    * @returns undefined only if no partition is suitable
    */
   pick(isSuitable: (partition: DraftPartition) => boolean, rank: (partition: DraftPartition) => Rank): DraftPartition | undefined {
@@ -41,7 +42,10 @@ export class DraftBroker {
   }
 }
 
-/** A prime above any number of partitions. It visits each index once, and mixes the topics in a sample. */
+/**
+ * The stride for sampling partitions. It is a prime above any number of partitions, so it visits each index once, and mixes the topics in a
+ * sample.
+ */
 const primeStride = 15_485_863;
 
 /** The replicas and preferred leaders that each broker has of one topic, by {@link DraftBroker.index}. */
@@ -146,7 +150,7 @@ export function canMove({ replicas }: DraftPartition, from: DraftBroker, to: Dra
   return from.rack === to.rack || !hasRackMate(replicas, to) || hasRackMate(replicas, from);
 }
 
-/** True if another one of `replicas` is in the rack of `broker`. */
+/** True if another broker in `replicas` is in the same rack as `broker`. */
 export function hasRackMate(replicas: readonly DraftBroker[], broker: DraftBroker): boolean {
   return replicas.some((other) => other !== broker && other.rack === broker.rack);
 }
@@ -156,7 +160,10 @@ export function addedCopies({ layout }: DraftPartition, from: DraftBroker, to: D
   return Number(layout.replicas.includes(from.id)) - Number(layout.replicas.includes(to.id));
 }
 
-/** Low if a transfer from `from` to `to` spreads the topic of the partition. */
+/**
+ * How many more replicas or leaders of the partition's topic `to` has than `from`. The lower the result, the better a transfer spreads the
+ * topic.
+ */
 export function topicSkew({ topic }: DraftPartition, measure: keyof TopicCounts, from: DraftBroker, to: DraftBroker): number {
   return topic[measure][to.index]! - topic[measure][from.index]!;
 }

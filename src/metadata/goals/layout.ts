@@ -25,7 +25,9 @@ export interface PartitionLayout {
    * these are the target replicas.
    */
   readonly replicas: readonly number[];
-  /** The replicas that are in sync. If a partition must lose replicas, it loses the others first, unless that lowers its rack spread. */
+  /**
+   * The in-sync replicas. If a partition must lose replicas, it loses the out-of-sync replicas first, unless that lowers its rack spread.
+   */
   readonly isr: readonly number[];
   /** The wanted number of replicas: at least 1, and at most the number of brokers that are not retiring. */
   readonly replicationFactor: number;

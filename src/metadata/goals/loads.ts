@@ -40,7 +40,7 @@ export function countPoorlySpread({ brokers, partitions }: Layout): number {
   return partitions.filter(({ replicas }) => countRacks(replicas) < Math.min(replicas.length, racks)).length;
 }
 
-/** New topics start at a random broker, so smaller differences are normal. */
+/** A difference of up to this many replicas or leaders between brokers is normal, because new topics start at a random broker. */
 const toleratedCount = 5;
 const toleratedShare = 0.3;
 

@@ -102,7 +102,7 @@ test('a plan shows the replicas of a retiring broker until their moves are compl
   expect(layoutBeforeMoves(cluster.plan()).partitions[0]!.replicas.toSorted()).toEqual([1, 2, 4]);
 });
 
-test('a broker stays registered while it has a vote (O2)', () => {
+test('a retiring broker stays registered while it is a voter (O2)', () => {
   const cluster = fourBrokers();
   cluster.withoutVote = [];
 
@@ -136,7 +136,7 @@ test('a dead broker with the last copy of a partition is not retired (O1)', () =
   expect([cluster.replicas(), cluster.obstacles, cluster.goals.retiring]).toEqual([['4'], ['no-leader 4'], [4]]);
 });
 
-test('a partition loses an in-sync replica only while those that stay are in sync (O1)', () => {
+test('a partition loses an in-sync replica only while its remaining replicas are in sync (O1)', () => {
   const cluster = new GoalCluster().startBrokers(1, 2, 3).withTopic('orders', [1, 2, 3]);
   cluster.kill(2);
 
@@ -146,7 +146,7 @@ test('a partition loses an in-sync replica only while those that stay are in syn
   expect([cluster.replicas(), cluster.obstacles]).toEqual([['1,2,3'], ['broker-down 2']]);
 });
 
-test('the consent to fewer replicas covers only the number that the operator has seen (O4)', () => {
+test("the operator's consent to fewer replicas covers only the replica count that the operator has seen (O4)", () => {
   const cluster = new GoalCluster().startBrokers(1, 2, 3).withTopic('orders', [1, 2, 3]);
 
   expect(() => cluster.alter({ retire: [3] })).toThrow('2 brokers would stay, but topic orders has 3 replicas');
@@ -177,7 +177,7 @@ test('the consent to fewer replicas does not cover the retirement of another bro
   expect(() => cluster.alter({ retire: [3] })).toThrow('2 brokers would stay, but topic orders has 3 replicas');
 });
 
-test('a topic that needs the retiring broker and is created later blocks the retirement (O4)', () => {
+test('a retirement is blocked by a topic that is created later and needs the retiring broker (O4)', () => {
   const cluster = fourBrokers();
   cluster.alter({ retire: [4] });
 
@@ -188,7 +188,7 @@ test('a topic that needs the retiring broker and is created later blocks the ret
   expect(cluster.replicas('small')).toEqual(['1,2,3', '1,2,3', '1,2,3']);
 });
 
-test('a move to a broker that is then retired too goes to another broker', () => {
+test('if the target broker of a move is retired too, the replica moves to another broker', () => {
   const cluster = fourBrokers().withTopic('orders', [1, 2]);
   cluster.alter({ retire: [2] });
   cluster.step();
@@ -271,7 +271,7 @@ test.each(['the same plan', 'a new plan'])('with %s, moves that have started cou
   expect([started, cluster.obstacles]).toEqual([[2, 0], ['disk-full 2']]);
 });
 
-test('a retirement passes over the broker with the least load if its disk has no room', () => {
+test('a retirement skips the least loaded broker if its disk has no room', () => {
   const cluster = new GoalCluster().startBrokers(1, 2, 3).withTopic('orders', [1], [1], [2], [2]);
   cluster.partitionBytes = 1000;
   cluster.freeBytes = { 3: 1500 };
@@ -298,7 +298,7 @@ test.each([
   expect(cluster.replicas()[0]).toBe(expected);
 });
 
-test('a retirement warns about the settings with which the staying brokers cannot create topics', () => {
+test('a retirement warns about settings that need more brokers for new topics than will remain', () => {
   const names = ['default', 'offsets.topic', 'transaction.state.log'].map((name) => `${name}.replication.factor`);
   const [configured, plain] = [Object.fromEntries(names.map((name) => [name, '3'])), {}].map((properties) => {
     const cluster = new GoalCluster({ properties }).startBrokers(1, 2, 3).withTopic('__transaction_state', [1]);
@@ -323,7 +323,7 @@ test('the number of voters cannot be set for one broker', () => {
   expect(responses.map(({ errorCode }) => errorCode)).toEqual(['INVALID_CONFIG', 'NONE']);
 });
 
-test('a replication factor changes in both directions', () => {
+test('a goal can raise and lower the replication factor of a topic', () => {
   const cluster = fourBrokers().withTopic('orders', [1], [2]);
   const factors = [3, 2].map((replicationFactor) => {
     cluster.alter({ replicationFactors: [{ topic: 'orders', replicationFactor }] });

@@ -1,4 +1,4 @@
-/** One step towards the goals: the metadata records that start moves, and that end the goals which are reached. */
+/** One step towards the goals: creates the metadata records that start moves, and that remove the goals that have been reached. */
 import type { Steps } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { type Goals, goalRecords, readGoals, throttledRateOf } from '../configs/goals.ts';
@@ -13,22 +13,25 @@ import { measureProgress, type OpenMove, type Progress, revertRecords, servesGoa
 /** Limits the partition changes in one batch of metadata records. */
 const maxMovesInBatch = 500;
 const maxMovesPerBroker = 100;
-/** A broker copies only as many partitions at once as take this long. Each move then ends soon, and frees the space of the old replica. */
+/**
+ * Limits concurrent moves: a broker receives only as many partitions as it can copy in this time. Each move then ends soon, and frees the
+ * space of the old replica.
+ */
 const copySecondsPerBroker = 5;
 
 export interface Step {
   readonly records: readonly MetadataRecord[];
-  /** The progress before the records; undefined if the plan is no longer valid. */
+  /** The progress before the records of this step are applied; undefined if the plan is no longer valid. */
   readonly progress: Progress | undefined;
   /** The moves that the records start. */
   readonly started: readonly OpenMove[];
-  /** Describes the goal that the records end. */
+  /** Describes the goal that is reached with these records. */
   readonly reached?: string | undefined;
 }
 
 /**
  * Decides on the next step. It depends only on the metadata and the plan, so it can be repeated at any time.
- * @param withoutVote the retiring brokers that are no voters, and whose successors vote
+ * @param withoutVote the retiring brokers that are not voters, and whose replacements are already voters
  */
 export function* nextStep(state: ControllerState, plan: Plan, withoutVote: readonly number[]): Steps<Step> {
   const { image } = state;
@@ -42,7 +45,7 @@ export function* nextStep(state: ControllerState, plan: Plan, withoutVote: reado
   if (brokerId !== undefined) {
     const retired = new Map(goals.retired).set(brokerId, image.brokers.get(brokerId)?.directories[0] ?? '');
     const retiring = goals.retiring.filter((id) => id !== brokerId);
-    // The consent to fewer replicas ends with the last retirement, so the open goals must keep its effect.
+    // Lower the replication factors of the open goals now, because the consent to fewer replicas ends with the last retirement.
     const limit = retiring.length === 0 ? replicaLimit(image) : Number.POSITIVE_INFINITY;
     const replicationFactors = new Map([...goals.replicationFactors].map(([topicId, factor]) => [topicId, Math.min(factor, limit)]));
     const ended = goalRecords(image, { retiring, retired, replicationFactors });
@@ -72,8 +75,8 @@ export function* nextStep(state: ControllerState, plan: Plan, withoutVote: reado
 }
 
 /**
- * Gives up the moves that have run into a full disk. The broker gets its space back and accepts records again, and the next plan can choose
- * another broker. A disk that hangs is cordoned too, but it has room, and keeps its copies.
+ * Reverts the moves that have run into a full disk. The broker gets its space back and accepts records again, and the next plan can choose
+ * another broker. Moves to a hung disk continue, because that disk is cordoned but has room.
  */
 function revertMovesToFullDisks(state: ControllerState, { layout }: Plan, { running }: Progress): MetadataRecord[] {
   const { image } = state;

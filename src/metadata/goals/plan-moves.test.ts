@@ -135,7 +135,7 @@ describe.each(['nothing', 'counts', 'bytes'] as const)('balancing %s', (balancin
     });
   });
 
-  test('an unavailable broker gets a replica only if each available broker would add fewer racks', () => {
+  test('an unavailable broker gets a replica only if every available broker would leave the partition in fewer racks', () => {
     forAll(layouts({ maxPartitions: 10, hasOutages: true }), (layout) => {
       const available = stayingOf(layout).flatMap(({ id, isAvailable }) => (isAvailable ? [id] : []));
 
@@ -176,7 +176,7 @@ describe.each(['counts', 'bytes'] as const)('balancing %s', (balancing) => {
     { used: 3, factor: 3 },
     { used: 5, factor: 2 },
     { used: 9, factor: 3 },
-  ])('a broker that joins $used others gets its share, and nothing else is copied', ({ used, factor }) => {
+  ])('a broker that joins $used other brokers gets its share of the replicas, and nothing else is copied', ({ used, factor }) => {
     const layout = cluster('a'.repeat(used + 1), used, {
       orders: { partitions: 180, factor, bytes: (index) => (50 + (index % 7)) * mebibyte },
     });
@@ -186,7 +186,7 @@ describe.each(['counts', 'bytes'] as const)('balancing %s', (balancing) => {
     expect(sum(moves.map(copiesOf))).toBe((180 * factor) / (used + 1));
   });
 
-  test.each([1, 3])('50 empty partitions with %i replicas do not hide a hot topic', (factor) => {
+  test.each([1, 3])('the replicas of a large topic are spread evenly, even beside 50 empty partitions with %i replicas', (factor) => {
     const hot = { partitions: 10, factor, bytes: () => 100 * mebibyte };
     const layout = cluster('aaaaa', factor, { offsets: { partitions: 50, factor }, hot });
 
@@ -214,7 +214,7 @@ describe('balancing nothing', () => {
     });
   });
 
-  test.each([1, 2, 3])('a retirement leaves even leaders with %i replicas', (factor) => {
+  test.each([1, 2, 3])('after a retirement, preferred leaders are spread evenly with replication factor %i', (factor) => {
     const layout = retire(cluster('aaaaa', 5, { orders: { partitions: 60, factor } }), 2);
 
     expect(loadsOf(applied(layout, plan(layout, 'nothing')), 'leaders')).toEqual([15, 15, 15, 15]);
@@ -232,7 +232,7 @@ describe('balancing nothing', () => {
   });
 });
 
-test('a leader passes along a chain of reorderings, so that nothing is copied', () => {
+test('preferred leaders are balanced by a chain of replica reorderings, so that nothing is copied', () => {
   const ring = [
     [1, 2],
     [1, 4],
@@ -251,7 +251,7 @@ test('a leader passes along a chain of reorderings, so that nothing is copied', 
   expect(plan({ ...cluster('aaaa', 4, {}), partitions }, 'counts').map(copiesOf)).toEqual([0, 0]);
 });
 
-test('balancing counts copies at most 3 % more replicas than brute force', () => {
+test('balancing by counts copies at most 3 % more replicas than a brute-force solution', () => {
   const samples = fc.sample(layouts({ maxBrokers: 4, maxPartitions: 6 }), { numRuns, seed: 1, unbiased: true });
 
   const copies = sum(samples.flatMap((layout) => plan(layout, 'counts').map(copiesOf)));
@@ -262,7 +262,7 @@ test('balancing counts copies at most 3 % more replicas than brute force', () =>
 describe('balancing bytes', () => {
   const twoBrokers = (bytes: (index: number) => number) => cluster('aa', 2, { orders: { partitions: 40, factor: 1, bytes } });
 
-  test('brokers with many partitions differ by at most 10 %', () => {
+  test('after a balance, the bytes of brokers with many partitions differ by at most 10 %', () => {
     const sizes = fc.array(fc.integer({ min: 10, max: 100 }), { minLength: 60, maxLength: 60 });
     const shapes = fc.tuple(
       fc.constantFrom('aaaaa', 'abcabc', 'abcd'),
@@ -280,7 +280,7 @@ describe('balancing bytes', () => {
     });
   });
 
-  test('a difference of 9 % shrinks to at most 4 %', () => {
+  test('a balance reduces a difference of 9 % in bytes to at most 4 %', () => {
     const layout = twoBrokers((index) => (index % 2 === 0 ? 109 : 100) * mebibyte);
 
     const bytes = loadsOf(applied(layout, plan(layout, 'bytes')), 'bytes');
@@ -296,7 +296,7 @@ describe('balancing bytes', () => {
     expect(plan(twoBrokers(bytes), 'bytes')).toEqual([]);
   });
 
-  test('a balance that cannot reach 10 % does not start again while the partitions grow', () => {
+  test('a balance that cannot bring brokers within 10 % of each other does not start again while the partitions grow', () => {
     const hot = { partitions: 12, factor: 3, bytes: () => 100 * mebibyte };
     const layout = cluster('aaaaa', 3, { offsets: { partitions: 50, factor: 3 }, hot });
     const balanced = applied(layout, plan(layout, 'bytes'));

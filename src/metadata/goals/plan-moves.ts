@@ -12,7 +12,8 @@ import { leaderMove, reordering, replicaMove, spread } from './spread-counts.ts'
  * @returns at most one move for each partition, in the order of the layout
  */
 export function* planMoves(layout: Layout, balancing: Balancing): Steps<Move[]> {
-  // The last round is the same as a new plan for the result. That makes the planner idempotent, whatever its heuristics miss.
+  // Repeat until a round changes nothing. That last round equals a new plan for the result, so the planner is idempotent, whatever its
+  // heuristics miss.
   let planned = layout.partitions;
   for (let hasChanged = true; hasChanged; ) {
     const draft = yield* Draft.of({ brokers: layout.brokers, partitions: planned });
@@ -59,7 +60,7 @@ function* repair(draft: Draft, isBalancing: boolean): Steps<void> {
     }
     yield;
   }
-  // The partitions that need a leader come first, so that their new replicas give all brokers a chance to lead.
+  // Handle the partitions that have lost their leader first, so that their new replicas give all brokers a chance to lead.
   for (const needsLeader of [true, false]) {
     for (const partition of draft.partitions) {
       yield;

@@ -37,7 +37,7 @@ export interface Plan {
   readonly balancing: Balancing;
   /** The moves away from retiring brokers come first. */
   readonly moves: readonly Move[];
-  /** The partitions that the layout omits, because they need more brokers than stay. */
+  /** The partitions that the layout omits, because they need more brokers than will remain. */
   readonly unplaceable: readonly PartitionLayout[];
   /** True if the plan has found nothing to balance. */
   readonly isBalanced: boolean;
@@ -49,12 +49,15 @@ export function stayingBrokers(image: MetadataImage): BrokerImage[] {
   return image.brokers.all().filter(({ id }) => !retiring.includes(id));
 }
 
-/** The number of replicas that the operator wants, however few brokers stay. */
+/** The number of replicas that the operator wants, regardless of how many brokers will remain. */
 export function requestedReplicationFactor(image: MetadataImage, topic: TopicImage, partition: PartitionImage): number {
   return readGoals(image).replicationFactors.get(topic.id) ?? partition.replicas.length - partition.removingReplicas.length;
 }
 
-/** The most replicas that a partition gets: the number of staying brokers if the operator has allowed so few, else Infinity. */
+/**
+ * The maximum number of replicas of a partition: the number of staying brokers if the operator has accepted that few replicas, otherwise
+ * Infinity.
+ */
 export function replicaLimit(image: MetadataImage): number {
   const staying = stayingBrokers(image).length;
   return staying >= (readGoals(image).minReplicas ?? Number.POSITIVE_INFINITY) ? staying : Number.POSITIVE_INFINITY;

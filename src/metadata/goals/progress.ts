@@ -1,4 +1,4 @@
-/** Compares a plan with the metadata: which moves run, which can start, and what the others wait for. */
+/** Compares a plan with the metadata: which moves are running, which can start, and what blocks the remaining moves. */
 import type { Steps } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { type Goals, readGoals } from '../configs/goals.ts';
@@ -26,7 +26,7 @@ export interface Progress {
   readonly running: readonly OpenMove[];
   /** The moves that have yet to start, including those in `ready`. */
   readonly pending: readonly OpenMove[];
-  /** The pending moves that nothing prevents. */
+  /** The pending moves that can start now. */
   readonly ready: readonly OpenMove[];
   readonly obstacles: readonly Obstacle[];
   /** The brokers that have a replica. */
@@ -75,7 +75,8 @@ export function* measureProgress(view: MetadataView, plan: Plan): Steps<Progress
     const partition = topic?.partitions[planned.partition];
     if (topic === undefined || partition === undefined) continue;
     if (targetReplicas(partition).join() !== planned.replicas.join()) {
-      // The move has started, or someone else has changed the partition. The plan has measured the disks before that.
+      // The move has started, or someone else has changed the partition. Reserve the space of the new replicas, because the plan measured
+      // the disks before this change.
       reserve(
         partition.replicas.filter((id) => to.includes(id) && !planned.replicas.includes(id)),
         planned.bytes,
@@ -109,9 +110,10 @@ export function* measureProgress(view: MetadataView, plan: Plan): Steps<Progress
 }
 
 /**
- * Whether a partition can get new target replicas without giving up a copy that it needs (O1). The partition may lose in-sync replicas in
- * two ways. A reassignment to fewer replicas removes some without replacement, so all others must be in sync. A new target removes at once
- * the replicas that an earlier reassignment has added, so the others must still reach min.insync.replicas.
+ * Whether a partition can get new target replicas without giving up a copy that it needs (O1). There are two ways to lose in-sync replicas.
+ * First, a reassignment to fewer replicas removes replicas without replacement, so all remaining replicas must be in sync. Second, a new
+ * target immediately removes the replicas that an earlier reassignment has added, so the remaining replicas must still reach
+ * min.insync.replicas.
  */
 function keepsEnoughCopies({ image, configs }: MetadataView, topic: TopicImage, partition: PartitionImage, to: readonly number[]): boolean {
   const { isr, elr, addingReplicas, leader } = partition;

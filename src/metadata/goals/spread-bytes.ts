@@ -3,14 +3,20 @@ import { firstIndexWhere, type Steps } from '#platform';
 import { addedCopies, canMove, type Draft, type DraftBroker, type DraftPartition, lowest } from './draft.ts';
 import { compensate, negligibleBytes, reordering } from './spread-counts.ts';
 
-/** A balance starts at a larger difference than it aims for, so that growing partitions do not start it again at once. */
+/**
+ * A balance starts at this ratio between two brokers. It is above the target ratio, so that growing partitions do not start the next
+ * balance at once.
+ */
 const startRatio = 1.08;
 const goalRatio = 1.04;
-/** A swap is worth its copies only if it gains this share of the large replica, and of the average replica of the heavy broker. */
+/** Minimum gain for which a swap is worth the copying, as a share of both the large replica and the average replica of the heavy broker. */
 const minGainShare = 0.02;
 const maxCandidates = 4;
 
-/** Swaps replicas until the brokers are within 4 % of each other, or no swap helps. Does nothing unless a swap helps a pair above 8 %. */
+/**
+ * Swaps replicas until the brokers are within 4 % of each other, or no swap helps. Starts only if a swap helps two brokers that differ by
+ * more than 8 %.
+ */
 export function* spreadBytes(draft: Draft): Steps<void> {
   const meanBytes = draft.available.reduce((sum, broker) => sum + broker.bytes, 0) / draft.available.length;
   const stuck = new Map(draft.available.map((broker) => [broker, new Set<DraftBroker>()]));
@@ -18,7 +24,7 @@ export function* spreadBytes(draft: Draft): Steps<void> {
     const pair = findWidestPair(draft, ratio, stuck);
     if (pair === undefined) return;
     const [heavy, light] = pair;
-    // Neither broker should pass the mean, or it would have to pass the bytes on.
+    // Stop at the mean. A broker that crossed it would need further swaps with other brokers.
     const level = light.bytes < meanBytes && meanBytes < heavy.bytes ? meanBytes : (heavy.bytes + light.bytes) / 2;
     if (yield* shiftBytes(draft, heavy, light, level)) ratio = goalRatio;
     else stuck.get(heavy)!.add(light);
@@ -61,7 +67,7 @@ function* shiftBytes(draft: Draft, heavy: DraftBroker, light: DraftBroker, level
       swaps.push(...findSwaps(offer, heavy, light));
       yield;
     }
-    // The best swap gains the most for its work. It adds between -2 and 2 copies to the plan.
+    // Choose the swap with the highest gain for its cost. A swap adds between -2 and 2 copies to the plan.
     const swap = lowest(swaps, ({ large, small, gainBytes }) => {
       const copies = addedCopies(large, heavy, light) + (small === undefined ? 0 : addedCopies(small, light, heavy));
       const needsReordering = (large.replicas[0] === heavy) !== (small?.replicas[0] === light);

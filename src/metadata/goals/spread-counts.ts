@@ -1,4 +1,7 @@
-/** Spreads replicas and preferred leaders with augmenting paths: a broker passes one on to the next, until one with too few gets it. */
+/**
+ * Spreads replicas and preferred leaders with augmenting paths: each broker on a path passes a replica or leadership to the next, until it
+ * reaches a broker that has too few.
+ */
 import { getOrInsert, type Steps } from '#platform';
 import { addedCopies, canMove, type Draft, type DraftBroker, type DraftPartition, lowest, topicSkew } from './draft.ts';
 
@@ -14,7 +17,7 @@ export interface Transfer {
 /** Differences below this size are noise. */
 export const negligibleBytes = 64 * 1024;
 
-/** Moves a replica. With `weighsBytes` it prefers the size that makes the bytes of both brokers meet when their counts meet. */
+/** Moves a replica. With `weighsBytes`, prefers a replica of such a size that both brokers have equal bytes once they have equal counts. */
 export function replicaMove(draft: Draft, { weighsBytes = false, movesLeaders = true }): Transfer {
   return {
     count: (broker) => broker.partitions.length,
@@ -92,7 +95,8 @@ export function leaderMove(draft: Draft): Transfer {
 
 /** Transfers until no broker has a path to a broker whose count is lower by two or more. */
 export function* spread(draft: Draft, transfer: Transfer): Steps<void> {
-  // A pass remembers dead ends although later transfers can open them. So only a pass without a transfer proves that no path is left.
+  // A pass remembers dead ends, although later transfers can make them usable again. So only a pass without a transfer proves that no path
+  // is left.
   for (let hasTransferred = true; hasTransferred; ) {
     hasTransferred = false;
     const paths = new Paths(draft, transfer);
@@ -106,7 +110,7 @@ export function* spread(draft: Draft, transfer: Transfer): Steps<void> {
 }
 
 /**
- * Makes the counts as even as they were before `giver` passed one to `taker`.
+ * Makes the counts as even as they were before `giver` passed a replica or preferred leader to `taker`.
  * @returns false if that is not possible
  */
 export function* compensate(draft: Draft, transfer: Transfer, giver: DraftBroker, taker: DraftBroker): Steps<boolean> {
@@ -150,7 +154,7 @@ class Paths {
     return false;
   }
 
-  /** Starts with the last step, because only that one is not known to be possible. */
+  /** Makes the transfers along a path. Starts with the last step, because all other steps are known to be possible. */
   *#follow(path: Path): Steps<boolean> {
     for (let index = path.length - 1; index > 0; index--) {
       const [from, to] = [path[index - 1]!, path[index]!];

@@ -1,4 +1,4 @@
-/** Chooses the voters of the metadata quorum, and the single changes that lead there. */
+/** Chooses the voters of the metadata quorum, and the one-at-a-time voter changes that lead to this set. */
 import { ascending } from '#notation';
 
 /** A voter, or a running broker that could become one. */
@@ -10,7 +10,7 @@ export interface QuorumMember {
   readonly state: 'up' | 'down' | 'lost';
   /** True if the node is retiring or retired. */
   readonly isLeaving: boolean;
-  /** True if the voter is no registered broker, such as a node that is only a controller. It loses its vote only if it is retired. */
+  /** True if the voter is not a registered broker, such as a node that is only a controller. It stays a voter unless it is retired. */
   readonly isPinned: boolean;
 }
 
@@ -28,9 +28,8 @@ export type VoterChange = { readonly type: 'add' | 'remove'; readonly id: number
 
 /**
  * Chooses the voters. It prefers brokers that are not lost, then racks without a voter, then the current voters.
- *
- * Two voters survive no failure, while one survives that of the other broker. So the number is odd, whether the cluster was founded,
- * has grown or has shrunk. Two voters stay only while they wait for a third.
+ * The number of voters is odd, in a new cluster and after it has grown or shrunk. Two voters survive no failure, while a single voter
+ * survives the failure of the other broker. A quorum keeps two voters only while it waits for a third.
  * @returns ids in ascending order; empty if no node can take over
  */
 export function chooseVoters({ members, leaderId, target, expectsThird }: QuorumLayout): number[] {
@@ -46,7 +45,7 @@ export function chooseVoters({ members, leaderId, target, expectsThird }: Quorum
       chosen.some((other) => other.rack === rack),
       !isVoter,
       state !== 'up',
-      // The last voter is the one with the lowest id, because clusters usually shrink from the highest id.
+      // Prefer the leader, except for a single voter. That one is the lowest id, because clusters usually shrink from the highest id.
       id !== leaderId || count === 1,
     ];
     const penalty = (member: QuorumMember) => rank(member).reduce((sum, isWorse) => sum * 2 + Number(isWorse), 0);
@@ -56,8 +55,8 @@ export function chooseVoters({ members, leaderId, target, expectsThird }: Quorum
 }
 
 /**
- * The next change towards {@link chooseVoters}, after which a majority of the voters is still up (O3). A voter that is down leaves before its
- * successor joins, so that the quorum does not depend on the successor. A voter that is up leaves afterwards.
+ * Finds the next voter change towards {@link chooseVoters} that keeps a majority of the voters up (O3). A voter that is down leaves before
+ * its replacement joins, so that the quorum does not depend on the replacement. A voter that is up leaves after its replacement has joined.
  */
 export function nextVoterChange(layout: QuorumLayout): VoterChange | undefined {
   const wanted = chooseVoters(layout);
@@ -69,7 +68,7 @@ export function nextVoterChange(layout: QuorumLayout): VoterChange | undefined {
   const down = followers.find((voter) => !isUp(voter));
   const next = down ?? followers[0] ?? unwanted[0];
   const rest = voters.filter((voter) => voter !== next);
-  // A voter that counts as down may be fenced and still vote, so its removal needs this check too.
+  // Check this also before removing a voter that counts as down, because a fenced broker may still vote.
   const keepsMajority = rest.filter(isUp).length > rest.length / 2;
   if (next !== undefined && keepsMajority && (next === down || rest.length >= wanted.length)) return { type: 'remove', id: next.id };
   const missing = wanted.find((id) => !voters.some((voter) => voter.id === id));

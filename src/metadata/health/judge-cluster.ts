@@ -1,4 +1,4 @@
-/** The rules for the problems of a whole cluster. A broker takes the facts from its metadata, and a client from Kafka's APIs. */
+/** The rules that detect problems of a whole cluster. A broker gets the input from its metadata, and a client gets it from Kafka's APIs. */
 
 import { formatBrokerIds, pluralize } from '#notation';
 import { commandLine } from '#platform/command-line.ts';
@@ -47,7 +47,7 @@ export class PartitionHealth {
 
 export interface BrokerFacts {
   readonly id: number;
-  /** Nobody fences a broker while there is no controller, so one that does not respond is `silent`. */
+  /** `silent`: the broker does not respond, but is not fenced, because there is no controller to fence it. */
   readonly state: 'running' | 'fenced' | 'silent';
   readonly isCordoned: boolean;
   readonly hasSlowDisk: boolean;

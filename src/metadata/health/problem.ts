@@ -6,7 +6,10 @@ export type HealthLevel = (typeof healthLevels)[number];
 
 interface KindOfProblem {
   readonly level: Exclude<HealthLevel, 'ok'>;
-  /** The field of /readyz that repeats the problem. Scripts wait until `trouble` is null, so it has nothing that waiting cannot end. */
+  /**
+   * The field of /readyz that also reports the problem. Scripts wait until `trouble` is null, so `trouble` has only problems that can go
+   * away by waiting.
+   */
   readonly field?: 'trouble' | 'warnings';
   /** The affected part, without the broker or group. */
   readonly subject: string;
@@ -47,13 +50,13 @@ export interface Problem {
   readonly kind: ProblemKind;
   /** Starts in lower case, and does not end with a period. */
   readonly text: string;
-  /** The consequences and the fix, in complete sentences. Undefined if the text has them. */
+  /** The consequences and the fix, in complete sentences. Undefined if `text` already contains them. */
   readonly advice?: string | undefined;
   readonly broker?: number | undefined;
   readonly group?: string | undefined;
 }
 
-/** A later version can report kinds that this one does not have. */
+/** Describes a kind of problem. Also accepts unknown kinds, because a later version can report them. */
 export function describeKind(kind: ProblemKind): KindOfProblem {
   return Object.hasOwn(kinds, kind) ? kinds[kind] : kinds.unknown;
 }
@@ -74,7 +77,7 @@ export function mergeProblems(sources: readonly (readonly Problem[])[]): Problem
   return merged.sort((a, b) => problemKinds.indexOf(a.kind) - problemKinds.indexOf(b.kind));
 }
 
-/** The problems as a user sees them who may not describe the cluster. */
+/** The problems as they are shown to a user who may not describe the cluster. */
 export function withoutNames(problems: readonly Problem[]): Problem[] {
   const summaryOf = ({ kind }: Problem) => describeKind(kind).summary;
   const hidden = problems.map((each) => (summaryOf(each) ? { kind: each.kind, text: summaryOf(each)!, broker: each.broker } : each));

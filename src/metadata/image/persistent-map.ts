@@ -3,7 +3,7 @@ import { idKey } from '#platform';
 
 const minBucketCount = 8;
 const entriesPerBucket = 16;
-/** Maximum part of a key that is hashed: the end. For a long id, that is a digest, so a bucket has few long keys. */
+/** Only this many characters at the end of a key are hashed. The key of a long id ends with a digest, so few long keys share a bucket. */
 const maxHashedLength = 256;
 
 function hashOf(key: string | number): number {

@@ -30,8 +30,8 @@ export interface ScramCredential {
 }
 
 /**
- * Starts the salts of a password that was set for all mechanisms at once. Kafka's records have no other place for this mark, and a salt is
- * not secret.
+ * Salt prefix that marks a password that was set for all mechanisms at once. Kafka's records have no other place for this mark, and a salt
+ * is not secret.
  */
 const sharedPasswordMark = Buffer.from('shared:');
 
@@ -41,8 +41,8 @@ export function isSharedPassword({ salt }: Pick<ScramCredential, 'salt'>): boole
 }
 
 /**
- * Marks the salt of a password that the user gets for all mechanisms. The controller removes such a credential when the password of
- * another mechanism is changed alone, so that the old password does not stay valid unnoticed.
+ * Marks a salt to show that the user has the same password for all mechanisms. If the password of only one mechanism is changed later, the
+ * controller removes the other marked credentials. Otherwise, the old password would stay valid unnoticed.
  */
 export function markAsSharedPassword(salt: Buffer): Buffer<ArrayBuffer> {
   return Buffer.concat([sharedPasswordMark, salt]);

@@ -10,7 +10,7 @@ const problem = defineGauge(
   `1 for each problem that /readyz, \`doctor\` and the console show. Use max, not sum. The kinds are ${problemKinds.join(', ')}.`,
 );
 
-/** The verdict on health. Every broker reports all of it, because the one that has a problem may be unable to. */
+/** Metrics of the cluster's health. Every broker reports all problems, because the broker that has a problem may be unable to report it. */
 export function healthCollector(): Collector {
   return {
     title: 'Health',

@@ -90,7 +90,7 @@ export class CopiedGroups {
     if (end === undefined) return undefined;
     const key = `${partition} ${group}`;
     const known = this.#copied.get(key);
-    // The group may be ahead of the copy. Its offset is exact as soon as the copy has caught up.
+    // If the group is ahead of the copy, use the end of the copy. The translated offset becomes exact as soon as the copy has caught up.
     if (source >= end.source) return end.target;
     const target =
       known !== undefined && known.source <= source
@@ -106,7 +106,7 @@ export class CopiedGroups {
     return skipRecords(this.#options.target, { partition, from: from.target, until: this.#ends.get(partition)!.target }, passed);
   }
 
-  /** Finds the target offset with the same number of records up to the end of the copy as the source offset. */
+  /** Translates a source offset by counting back from the end of the copy. In both topics, the same number of records follow the offset. */
   async #countBack(partition: number, end: Match, source: bigint): Promise<bigint> {
     const wanted = await countRecords(this.#options.source, { partition, from: source, until: end.source });
     // Transaction markers have offsets too, so there may be fewer records than offsets.

@@ -26,7 +26,7 @@ export interface CopyOptions extends CopiedGroupsOptions {
   readonly name: string;
   readonly mayAppend: boolean;
   readonly compression: Codec;
-  /** Whether to continue with new records. */
+  /** Whether to keep copying new records after reaching the end of the topic. */
   readonly follows: boolean;
 }
 

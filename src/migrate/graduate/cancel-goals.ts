@@ -25,7 +25,7 @@ const advice = {
 } as const;
 
 /**
- * Cancels the goals of a cluster that moves to or from Apache Kafka. Apache Kafka ignores goals, so a stored one could retire a broker
+ * Cancels the goals of a cluster that moves to or from Apache Kafka. Apache Kafka ignores goals, so a stored goal could retire a broker
  * months later, after `adopt`. Running moves are ordinary reassignments, and continue. A retired broker stays retired, unless it has
  * registered with Apache Kafka.
  */

@@ -14,7 +14,7 @@ import { maxOffset } from '#protocol';
 import { checkFormatAndLock, findFullVolume, forgetLogStart, prependSegment } from '#storage';
 import type { TieredPartition } from './tiered-topics.ts';
 
-/** An interruption repeats at most this much. */
+/** Maximum size of a downloaded segment. After an interruption, at most this much is downloaded again. */
 const maxSegmentBytes = 256 * 1024 * 1024;
 
 interface Download extends TieredPartition {
@@ -34,8 +34,8 @@ export async function withLockedReplicas(disk: Disk, partitions: readonly Tiered
 }
 
 /**
- * Downloads the records that are only in the bucket into each replica of a stopped cluster. The newest segments come first, so each
- * finished one lowers the local log start offset, and no other progress has to be saved.
+ * Downloads the records that are only in the bucket into each replica of a stopped cluster. Downloads the newest segments first. Each
+ * finished segment then lowers the local log start offset, so no other progress has to be saved.
  */
 export class TieredDownload {
   /** The bytes for each data directory. */
@@ -121,7 +121,7 @@ async function downloadPartition(disk: Disk, point: RestorePoint, download: Down
   }
 }
 
-/** A segment has at least one extent. */
+/** Finds the first offset of the segment that ends at `endOffset`. A segment has at least one extent. */
 function findSegmentStart(download: Download, endOffset: bigint): bigint {
   const extents = extentsBelow(download, endOffset);
   let first = extents.pop()!;

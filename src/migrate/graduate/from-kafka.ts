@@ -59,7 +59,10 @@ function adoptedBroker(broker: StoppedBroker, cluster: StoppedCluster): AdoptedB
   return { id, directory, host, port, isSecure: security !== undefined, listenHosts, settings };
 }
 
-/** Returns the user's security settings for the start command. Lists those that are removed, and the secrets, which it never prints. */
+/**
+ * Returns the user's security settings for the start command. Also reports which settings are removed and which are secrets, but never
+ * prints a secret.
+ */
 function adoptedSecurity(
   broker: StoppedBroker,
   files: SecurityFiles,

@@ -65,7 +65,7 @@ export function kafkaProperties({
     ...(brokers === undefined ? [] : [{ name: brokerListener, ...brokers, protocol: 'SSL' }]),
     { name: controllerListener, ...controller, protocol: security === undefined ? 'PLAINTEXT' : 'SSL' },
   ];
-  // The added listeners use the addresses of the first one.
+  // The listeners that `graduate` adds use the addresses of the first client listener.
   const hostsOfListener = (name: string) => hostsOf(endpoints.some((endpoint) => endpoint.name === name) ? name : endpoints[0]!.name);
   const needsAuthorizer = security !== undefined || hasAcls || hasAuthorizer(settings);
   return new Map([
@@ -113,8 +113,9 @@ export function withoutBrokers(superUsers: string): string {
 }
 
 /**
- * Returns the address to listen on; empty for all addresses. A listener must stay unreachable from the networks that could not reach it.
- * @param hosts the addresses on which it has listened so far. Apache Kafka accepts only one
+ * Returns the address to listen on; empty for all addresses. A listener must not become reachable from networks that could not reach it
+ * before.
+ * @param hosts the addresses on which the listener has listened so far. Apache Kafka accepts only one
  */
 function listenHost(advertised: string, hosts: readonly string[]): string {
   const isLocal = advertised === 'localhost' || loopbackHosts.includes(advertised);

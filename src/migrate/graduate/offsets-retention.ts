@@ -12,7 +12,10 @@ export function offsetsRetentionForKafka({ configs }: MetadataImage, brokerId: n
   return new Map(value === undefined ? [] : [[name, value]]);
 }
 
-/** Deletes the stored values if the user has since set another one in Kafka's file, because they would override that one. */
+/**
+ * Deletes the stored values of `offsets.retention.minutes` if the user has since changed it in Kafka's file, because they would override
+ * the new value.
+ */
 export function deleteOutdatedOffsetsRetention({ disk, image, brokers }: StoppedCluster): MetadataRecord[] {
   const hasChanged = brokers.some(({ id, directory }) => {
     const inFile = settingsFromKafka(disk, directory).get(name);

@@ -13,7 +13,10 @@ type Settings = ReadonlyMap<string, string>;
 export const hiddenValue = '[hidden]';
 
 const mechanismsSetting = 'sasl.enabled.mechanisms';
-/** Settings that decide who a client is. In Apache Kafka, the general ones are taken, because its brokers and controllers need them. */
+/**
+ * Settings that decide who a client is. Apache Kafka gets them per listener, because its brokers and controllers need the unprefixed
+ * settings for themselves.
+ */
 const clientIdentitySettings = /^ssl\.(keystore\.|truststore\.|key\.password|principal\.mapping\.rules)/;
 /** Settings of PLAIN, of OAUTHBEARER, and of the logins of brokers. Without them, fewer clients can log in. */
 const otherLoginSettings = /(^|\.)sasl\.(?!enabled\.mechanisms|server\.max\.receive\.size)/;
@@ -43,7 +46,7 @@ export function changedSettings(settings: Settings, generated: Settings): Map<st
   return new Map([...settings].filter(([name, value]) => isSecuritySetting(name) && !isGenerated(name, value)));
 }
 
-/** Converts the security settings of a user to those with which Apache Kafka applies the same rules to the same listeners. */
+/** Converts the user's security settings, so that Apache Kafka applies the same rules to the same listeners. */
 export function securityForKafka(own: Settings, endpoints: readonly EndpointImage[]): ConvertedSettings {
   const settings = new Map<string, string>();
   const removed: string[] = [];
@@ -57,7 +60,7 @@ export function securityForKafka(own: Settings, endpoints: readonly EndpointImag
       for (const target of secured.map((each) => nameFor(each.name, setting))) settings.set(target, own.get(target) ?? value);
     } else if (name !== 'ssl.client.auth') settings.set(name, value); // Apache Kafka gets the strictest value of this one.
   }
-  // This program detects the format of a file. Only PKCS12 files have a password.
+  // Set the store type for Apache Kafka, because only this program detects the format of a file. A store with a password is always PKCS12.
   for (const name of [...settings.keys()].filter((each) => /store\.password$/.test(each)))
     settings.set(name.replace(/password$/, 'type'), 'PKCS12');
   return { settings, removed };
@@ -71,7 +74,7 @@ export function securityForKafka(own: Settings, endpoints: readonly EndpointImag
 export function securityAfterAdopt(own: Settings, first: EndpointImage, newName: string): ConvertedSettings {
   const settings = new Map<string, string>();
   const removed: string[] = [];
-  // The new listener has logins, so the general setting no longer applies to it.
+  // The new listener has logins, so the unprefixed `ssl.client.auth` no longer applies to it. Set it for the listener.
   if (protocols[first.securityProtocol] === 'SSL' && readConfig('broker', own, 'ssl.client.auth') === 'required')
     settings.set(nameFor(newName, 'ssl.client.auth'), 'required');
   for (const [name, value] of own) {

@@ -20,7 +20,7 @@ export interface StoppedClusterOptions {
   readonly platform: Platform;
   /** The result of {@link findDataDirectories}. */
   readonly directories: readonly string[];
-  /** Gets a sentence for each thing that is changed or left out. */
+  /** Called with a sentence for each thing that is changed or left out. */
   note(text: string): void;
 }
 
@@ -52,7 +52,7 @@ export async function withStoppedCluster<Result>(
   const directories = withoutFormerBrokers(options, first.image, voterIds);
   const quorum = await StoppedQuorum.open({ platform, directories, configFor: (topic) => configs.logConfig(first.image, topic) });
   try {
-    // The first image may come from the log of a former broker.
+    // Load the metadata again, because the first image may come from the log of a former broker.
     await quorum.deliver(loader);
     const { image } = loader;
     return await change({ quorum, image, disk, network, note, brokers: stoppedBrokers(image, quorum, platform) });
@@ -80,7 +80,7 @@ function withoutFormerBrokers(
   });
 }
 
-/** @throws KafkaError if a directory is missing, UserError if a node is no broker or has certificates of its own */
+/** @throws KafkaError if a directory is missing, UserError if a node is not a broker or has certificates of its own */
 function stoppedBrokers(image: MetadataImage, { directories, voterIds }: StoppedQuorum, platform: Platform): StoppedBroker[] {
   const controller = voterIds.find((id) => image.brokers.get(id) === undefined);
   if (controller !== undefined)

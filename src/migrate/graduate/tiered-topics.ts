@@ -29,7 +29,7 @@ export function listTieredTopics(image: MetadataImage): string[] {
   return image.configs.names('topic').filter((topic) => hasRemoteStorage(image, topic));
 }
 
-/** Finds the partitions of which a replica lacks old records. A replica without a log is left out, because it will copy its leader. */
+/** Finds the partitions in which a replica lacks old records. Ignores replicas without a log, because they will copy from their leader. */
 export function findTieredPartitions(cluster: StoppedCluster): TieredPartition[] {
   return listTieredLogs(cluster).flatMap(({ logs, ...place }) => {
     const { topic, partition, startOffset } = place;
@@ -46,7 +46,10 @@ export function findTieredPartitions(cluster: StoppedCluster): TieredPartition[]
   });
 }
 
-/** Deletes the local records that only the metadata hides. A download also leaves some, if the log starts within a batch. */
+/**
+ * Deletes the local records below the log start offset in the metadata. A download also leaves such records, if the log starts within a
+ * batch.
+ */
 export async function applyTieredStarts(cluster: StoppedCluster): Promise<void> {
   for (const { startOffset, logs } of listTieredLogs(cluster))
     for (const { log } of logs) await log.incrementLogStartOffset(minOffset(startOffset, log.highWatermark));

@@ -62,7 +62,7 @@ export async function prepareForKafka(
     await disk.replace(
       kafkaFileOf(broker),
       Buffer.from(`# Written by kafka-lite-cluster graduate\n${formatProperties(Object.fromEntries(properties))}`),
-      // The user may have added passwords.
+      // Make the file private, because the user may have added passwords to it.
       security === undefined ? undefined : 'create-private',
     );
   }

@@ -15,7 +15,7 @@ interface ImportControl {
   /** Checked before each change. */
   isStopped(): boolean;
   onProgress(done: number): void;
-  /** The mode IMPORT of a scope could not be ended. */
+  /** Called if a scope could not be taken out of the mode IMPORT. */
   onModeNotRestored(scope: Scope, error: RegistryError): void;
 }
 
@@ -48,7 +48,7 @@ export async function applyImport(target: SchemaRegistry, plan: ImportPlan, cont
   try {
     for (const scope of plan.importScopes.keys()) {
       if (control.isStopped()) break;
-      // A request without a response may have had its effect.
+      // Remember the scope before sending the request, because a request without a response may still have taken effect.
       entered.push(scope);
       // Without force, a registry would reject the mode or forget its soft-deleted versions.
       await target.setMode(scope, 'IMPORT', { force: true }).catch((error: unknown) => {

@@ -62,7 +62,8 @@ type OnProgress = (done: number, total: number) => void;
 export async function readContent(registry: SchemaRegistry, onProgress?: OnProgress): Promise<RegistryContent> {
   const versions = await listAllVersions(registry, { deleted: true });
   const contexts = (await registry.listContexts()).map((context) => qualifySubject(context, '') || undefined);
-  // A context that has only aliases is not listed, so ask for all contexts at once. Older registries know neither that prefix nor aliases.
+  // Ask for the aliases of all contexts at once, because a context that has only aliases is not listed. Older registries support neither
+  // this prefix nor aliases.
   const targets = await ifSupported(
     registry.listSchemas({ subjectPrefix: ':*:', aliases: true, latestOnly: true, deleted: true }),
     [400, 422],
@@ -127,7 +128,7 @@ export async function planImport(source: RegistryContent, target: SchemaRegistry
       conflicts.push(
         `${key} has id ${version.id} in the source. Here, this id belongs to another schema: ${versionKey(own ?? sameId[0]!)}.`,
       );
-    // A registry removes a soft-deleted version when the subject gets its schema again.
+    // Skip a soft-deleted version if the subject has the same schema again, because a registry removes such a version.
     else if (own !== undefined || !version.deleted || !sameId.some(({ subject }) => subject === version.subject)) {
       if (own === undefined) missing.push(version);
       if (version.deleted && !own?.deleted) deletions.push(version);
@@ -140,12 +141,13 @@ export async function planImport(source: RegistryContent, target: SchemaRegistry
     const differs = ([name, value]: [string, unknown]) =>
       value !== undefined && !isDeepStrictEqual(own.config?.[name as keyof RegistryConfig], value);
     if (config !== undefined && Object.entries(config).some(differs)) configs.set(scope, config);
-    // The source as a whole is often read-only just for the move. Some registries report READWRITE for each subject.
+    // Do not copy the global mode, because the source is often read-only just for the move. Ignore READWRITE as a default, because some
+    // registries report it for each subject.
     const isCopied = scope !== undefined && scope !== globalContext && mode !== undefined && mode !== 'IMPORT';
     if (isCopied && mode !== (own.mode ?? 'READWRITE')) modes.set(scope, mode);
   }
   const leftInImport = [...settings].filter(([, { mode }]) => mode === 'IMPORT').map(([scope]) => scope);
-  // The mode of a context keeps its clients from taking the ids. A subject needs the mode too, if it has its own.
+  // Put the context into the mode IMPORT, which keeps its clients from taking the ids. A subject that has its own mode needs IMPORT too.
   const changed = [...missing, ...deletions].flatMap(({ subject }) =>
     settings.get(subject)!.mode === undefined ? [contextScopeOf(subject)] : [contextScopeOf(subject), subject],
   );
@@ -168,7 +170,10 @@ export async function planImport(source: RegistryContent, target: SchemaRegistry
   };
 }
 
-/** Registries print the same schema in different ways. A look-up would not do, because it rejects references to soft-deleted versions. */
+/**
+ * Compares two schemas after normalizing them, because registries print the same schema in different ways. The registry's schema lookup
+ * would not work, because it rejects references to soft-deleted versions.
+ */
 async function hasSameContent(target: SchemaRegistry, own: SubjectVersion, other: SubjectVersion): Promise<boolean> {
   if (!isSameContent(tidyContent(own), tidyContent({ ...other, schema: own.schema }))) return false;
   function* normalize(version: SubjectVersion): Task<string> {
@@ -187,10 +192,10 @@ function inReferenceOrder(versions: readonly SubjectVersion[]): SubjectVersion[]
   const indexes = new Map(versions.map((version, index) => [versionKey(version), index]));
   const visited = new Set<number>();
   const ordered: SubjectVersion[] = [];
-  // A chain can be too long for recursion.
+  // Use a stack, because a chain of references can be too long for recursion.
   const stack = [...versions.keys()].reverse();
   for (let index = stack.pop(); index !== undefined; index = stack.pop()) {
-    // The complement of an index means that the dependencies of this version are done.
+    // A negative entry (`~index`) means that the dependencies of this version are done.
     if (index < 0) ordered.push(versions[~index]!);
     if (index < 0 || visited.has(index)) continue;
     visited.add(index);

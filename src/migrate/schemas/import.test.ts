@@ -76,7 +76,7 @@ test('an import that is stopped at any point restores the modes, and the next on
   }
 });
 
-test('the target keeps its global mode, also after a failure, but not the mode IMPORT of a killed run', async () => {
+test('the target keeps its global mode even after a failure, unless it is the mode IMPORT left by a killed run', async () => {
   const [source, target] = [await createSource(), createTestRegistry()];
   await target.setMode(undefined, 'READONLY');
   vi.spyOn(target, 'deleteVersion').mockRejectedValueOnce(new RegistryError('STORE_ERROR', 'down'));
@@ -90,7 +90,7 @@ test('the target keeps its global mode, also after a failure, but not the mode I
   expect(await target.getMode(undefined)).toBe('READWRITE');
 });
 
-test('the status 400 is accepted for the list of aliases, but not for a config, which would be lost', async () => {
+test('status 400 is ignored when listing aliases, but not when reading a config, because the config would be lost', async () => {
   const source = await createSource();
   const expected = await readContent(source);
   const badRequest = new RegistryError(400, 'Bad Request');
@@ -116,7 +116,7 @@ test('ids and versions that the target uses for other schemas are conflicts', as
   ]);
 });
 
-test('a rejected schema and its referrers are reported, and a text in another form is no conflict in the second run', async () => {
+test('a rejected schema and its referrers are reported, and a differently formatted schema is no conflict in a second run', async () => {
   const target = createTestRegistry();
   const content = await readContent(await createSource());
   const versions = content.versions.map((each) => ({ ...each, schema: each.subject === 'z' ? '{' : ` ${each.schema}` }));

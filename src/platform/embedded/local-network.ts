@@ -1,7 +1,7 @@
 import type { Address, Connection, ConnectOptions, Listener, Network } from '../network.ts';
 import { connectInMemory } from './memory-connection.ts';
 
-/** Connections in memory use client ports below this one. The operating system never assigns these ports to sockets of clients. */
+/** In-memory connections use client ports below this number. The operating system never assigns these ports to client sockets. */
 const firstUnprivilegedPort = 1024;
 
 interface LocalListener {

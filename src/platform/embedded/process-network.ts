@@ -179,7 +179,7 @@ export class ReservedPort {
     return this.#listener;
   }
 
-  /** Releases the port of a broker that has not started to listen. Otherwise the listener of `open` owns the port. */
+  /** Releases the port if the broker has not started to listen. After `open`, the returned listener owns the port. */
   async close(): Promise<void> {
     if (this.#waiting === undefined) return;
     for (const connection of this.#waiting.splice(0)) connection.destroy();

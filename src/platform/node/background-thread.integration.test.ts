@@ -34,7 +34,7 @@ test('a background thread that was started in advance runs its first task', asyn
   expect(await thread.run({ number: 1 })).toBe(1);
 });
 
-test('a background thread takes over the memory of a task', async () => {
+test('a background thread takes ownership of the transferred buffers of a task', async () => {
   const bytes = new ArrayBuffer(1_000);
 
   expect(await thread.run({ number: 0, bytes }, [bytes])).toBe(1_000);

@@ -2,12 +2,15 @@ import { Worker } from 'node:worker_threads';
 import { setV8Flag } from './optimizations/heap-flags.ts';
 import { clearTimeout, setTimeout } from './optimizations/real-timers.ts';
 
-/** A thread without tasks ends after this time. It takes about 30 MB, so it ends sooner if its memory is limited. */
+/** Time after which a thread without tasks ends. A thread takes about 30 MB, so it ends sooner if its memory is limited. */
 const idleMs = { usual: 30_000, withLimit: 2_000 };
 
 let maxHeapMegabytes: number | undefined;
 
-/** Limits the heap of each later thread. By default, it may grow as large as that of the main thread. Only for a process of our own. */
+/**
+ * Limits the heap of each thread that starts later. By default, a thread's heap may grow as large as the main thread's. Call this only in a
+ * process that this program owns.
+ */
 export function limitThreadHeaps(bytes: number): void {
   maxHeapMegabytes = Math.floor(bytes / 2 ** 20);
 }
@@ -68,7 +71,7 @@ export class BackgroundThread<Task, Result> {
   }
 
   #launch(): RunningThread<Result> {
-    // These flags would override the limits of the thread. The main thread has read them at its start.
+    // Reset these flags, because they would override the limits of the thread. The main thread has already read them at its start.
     if (maxHeapMegabytes !== undefined) for (const flag of ['max-old-space-size', 'max-semi-space-size'] as const) setV8Flag(flag, 0);
     const resourceLimits =
       maxHeapMegabytes === undefined ? {} : { maxOldGenerationSizeMb: maxHeapMegabytes, maxYoungGenerationSizeMb: maxHeapMegabytes / 8 };
@@ -88,7 +91,7 @@ export class BackgroundThread<Task, Result> {
       if (this.#running === running) this.#running = undefined;
       for (const { reject } of running.tasks) reject(failure);
     });
-    // A listener for messages keeps the process alive again, so this must come last.
+    // Call this last, because adding a message listener makes the worker keep the process alive again.
     worker.unref();
     return running;
   }

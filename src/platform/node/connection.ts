@@ -203,7 +203,7 @@ export class NodeConnection extends ConnectionEvents implements Connection {
     // Reset the socket to its initial state, neither flowing nor paused. The HTTP or TLS server then starts reading.
     socket.pause();
     (socket as { readableFlowing: boolean | null }).readableFlowing = null;
-    // With an injected delay, the peer may have left before its bytes are handled. An ended stream throws if it gets them back.
+    // With an injected delay, the peer may have disconnected before its bytes are handled. unshift() would throw on the ended stream.
     if (socket.readableEnded) socket.destroy();
     else if (unread.length > 0) socket.unshift(unread);
     return socket;

@@ -67,8 +67,9 @@ export function inspectDirectoryLock(directory: string): { holder: string | unde
 }
 
 /**
- * Whether the process in `.lock-holder` still uses a directory whose kernel lock is free. Without /proc, as on Windows and macOS, a reused
- * process id looks like the holder. But a holder that had locked the same file has ended, because the kernel has released its lock.
+ * Whether the process in `.lock-holder` still uses a directory whose kernel lock is free. Without /proc, as on Windows and macOS, a process
+ * that reuses the id looks like the holder. But if the holder had locked this same `.lock` file, the free kernel lock proves that it has
+ * ended.
  */
 function isHolderAlive(holder: LockHolder, directory: string): boolean {
   const path = `${directory}/.lock`;
@@ -95,7 +96,10 @@ function identityOf(directory: string): string {
   });
 }
 
-/** Compares only the inode, because the number of a device may change when the machine restarts. */
+/**
+ * Whether the holder has locked a different directory. Compares only the inode, because the number of a device may change when the machine
+ * restarts.
+ */
 function isHolderOfAnother(holder: LockHolder | undefined, identity: string): boolean {
   return typeof holder?.directory === 'string' && holder.directory.split(':')[1] !== identity.split(':')[1];
 }

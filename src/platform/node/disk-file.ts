@@ -92,8 +92,8 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
     if (this.#isAbandoned()) return Promise.resolve();
     if (isWriteThrough) return this.#writeThrough(buffers, position);
     return this.#withDescriptor('write', async (descriptor) => {
-      // Drop a write that was still queued at close(), because the file may have a new owner by now. Only a write-through has promised
-      // durability. An error for the others would take the data directory offline when a segment is deleted.
+      // Drop a write that was still queued at close(), because the file may have a new owner by now. Only a write-through fails, because it
+      // has promised durability. Failing other writes would take the data directory offline when a segment is deleted.
       if (this.#closed && this.#reopenFlags === writeThroughFlags) this.#assertOpen();
       if (this.#closed) return;
       this.isUnsynced = this.#reopenFlags !== writeThroughFlags;
@@ -112,7 +112,7 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
     const file = this.#closeError ? undefined : (this.#writeThroughFile ??= this.#openForWriteThrough());
     if (file === undefined) {
       await this.writeInBackground(buffers, position);
-      // The caller would repeat a write that has failed with ENOSPC. A failed sync must not be repeated.
+      // Report a failed sync as EIO. The caller would retry after ENOSPC, and a failed sync must not be retried.
       return this.sync().catch((cause: unknown) => Promise.reject(new DiskError('EIO', this.path, String(cause), { cause })));
     }
     file.#size = this.#size;
@@ -267,7 +267,7 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
   async #withDescriptor<T>(kind: PoolWork | 'write', work: (descriptor: number) => Promise<T>): Promise<T> {
     this.#assertOpen();
     this.#pendingOperations++;
-    // Wait for a thread first. Otherwise, waiting reads could take all descriptors from the fsyncs.
+    // Wait for a thread before taking a descriptor. Otherwise, waiting reads could hold all descriptors and leave none for fsyncs.
     return await (kind === 'write' ? this.#run(work) : threadPool.run(kind, () => this.#run(work)));
   }
 

@@ -204,7 +204,7 @@ test('a renamed file is opened again even if a virus scanner has it open for a m
   expect([open.mock.calls.length, fs.statSync(`${directory}/new`).size]).toEqual([2, 1]);
 });
 
-test('slow reads leave threads and descriptors to an fsync, and end although their file was closed', async () => {
+test('slow reads leave threads and descriptors free for an fsync, and complete even if their file was closed', async () => {
   const file = new NodeDisk({ openFiles: new OpenFiles(4) }).open(`${directory}/file`, 'create');
   file.write([Buffer.from('x')], 0);
   // Without the page cache, reads never skip the limits.

@@ -110,7 +110,10 @@ export class LargeWrites {
     }
   };
 
-  /** All previous bytes have been sent, because a response starts with a buffer, and {@link #onSent} was called for it. */
+  /**
+   * Sends the next piece of a file. All previous bytes have been sent, because a response starts with a buffer, and {@link #onSent} was
+   * called for that buffer.
+   */
   #sendFromFile(file: FileRange): void {
     try {
       const start = this.#sentFileBytes;

@@ -121,7 +121,7 @@ export class OpenFiles {
     for (const file of this.#tree.find(path)) file.keepDescriptor();
   }
 
-  /** Closes the idle descriptors of a file or directory for good, so that it can be deleted. */
+  /** Permanently closes the idle descriptors of a file or directory, so that it can be deleted. */
   abandon(path: string): void {
     for (const file of this.#tree.find(path)) {
       if (file.isInUse) continue;

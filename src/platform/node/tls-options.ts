@@ -31,7 +31,8 @@ export function clientTlsOptions(host: string, settings: ClientTls): tls.Connect
 /** Creates a server that opens no port. @throws if the certificate, the key or the ciphers are not valid */
 export function createNodeTlsServer({ clientAuth, ...settings }: ServerTls): tls.Server {
   const server = lazyTls().createServer({ ...settings, requestCert: clientAuth !== 'none', rejectUnauthorized: clientAuth === 'required' });
-  // A server ignores the option allowPartialTrustChain, and has no public property for its context. Without one, only roots are trusted.
+  // A server ignores the option allowPartialTrustChain, so set it on the context, which only a private property exposes. If that property
+  // is missing, only root certificates are trusted.
   const { _sharedCreds: shared } = server as { _sharedCreds?: { context?: { setAllowPartialTrustChain?(): void } } };
   if (settings.ca !== undefined) shared?.context?.setAllowPartialTrustChain?.();
   return server;

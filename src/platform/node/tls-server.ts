@@ -36,7 +36,8 @@ export class TlsServer {
   /** Starts a handshake. Unread bytes of the client must have been unshifted onto the socket. */
   accept(socket: Socket, handshake: Handshake): void {
     this.#handshakes.set(socket, handshake);
-    // A client that ends its side during the handshake has given up. Later, it may still wait for responses.
+    // Forbid half-open connections during the handshake, because a client that ends its side has given up. After the handshake, such a
+    // client may still wait for responses.
     socket.allowHalfOpen = false;
     this.#server.emit('connection', socket);
   }

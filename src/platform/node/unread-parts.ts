@@ -4,8 +4,8 @@ import type { Readable } from 'node:stream';
 const maxParts = 32;
 
 /**
- * Joins the parts that wait in a stream of bytes. Node limits only their total size, but each needs more than 200 bytes of memory. So a
- * client that sends one byte at a time could fill 13 MB with each stream that nobody reads.
+ * Joins the chunks that are buffered in a byte stream. Node limits only their total size, but each chunk needs more than 200 bytes of
+ * memory. So a client that sends one byte at a time could use up 13 MB for each stream that nobody reads.
  */
 export function joinUnreadParts(stream: Readable): void {
   if (stream.readableLength <= maxParts) return;

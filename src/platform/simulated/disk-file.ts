@@ -50,7 +50,7 @@ export class SimulatedDiskFile implements PlatformFile {
     return this.#runningOperations > 0;
   }
 
-  /** Closes the descriptor for good, so that the file can be deleted. */
+  /** Closes the descriptor permanently, so that the file can be deleted. */
   abandon(): void {
     this.#isAbandoned = true;
     this.#released();
@@ -82,7 +82,8 @@ export class SimulatedDiskFile implements PlatformFile {
   async writeInBackground(buffers: readonly Uint8Array[], position: number, { isWriteThrough = false } = {}): Promise<void> {
     this.#assertUsable('write');
     if (this.#isAbandoned) return;
-    // A real disk syncs only the new bytes. The simulated one would sync the earlier changes too, and hide the caller's bug.
+    // Reject a write-through after unsynced writes. A real disk syncs only the new bytes, but the simulated disk would sync the earlier
+    // writes too, and hide the caller's bug.
     if (isWriteThrough && this.#hasUnsyncedWrites) throw new Error(`a write through ${this.path} follows changes that were not synced`);
     await this.#inBackground('read', () => {
       this.#assertAlive();
@@ -163,7 +164,9 @@ export class SimulatedDiskFile implements PlatformFile {
     if (this.#isAbandoned) throw createDiskError('ENOENT', this.path, 'read');
   }
 
-  /** ENOSPC of a write means that it can be repeated. This is not true after a failed sync. */
+  /**
+   * Converts the error of a failed sync. ENOSPC would tell the caller that the write can be retried, which is not true after a failed sync.
+   */
   #asWriteError(error: unknown): unknown {
     return error instanceof DiskError && error.isDiskFull ? createDiskError('EIO', this.path, 'write') : error;
   }

@@ -4,7 +4,7 @@ export interface DiskPersonality {
   readonly ignoresCase: boolean;
   /** Names that no file can have. */
   readonly invalidNames: RegExp | undefined;
-  /** Whether open files can be renamed, replaced and deleted, and the directories that contain them. If not, this fails with EPERM. */
+  /** Whether open files, and the directories that contain them, can be renamed, replaced and deleted. If not, this fails with EPERM. */
   readonly movesOpenFiles: boolean;
   /** Whether a file that is open read-only can be synced. If not, this fails with EPERM. */
   readonly syncsReadOnlyFiles: boolean;
@@ -29,7 +29,7 @@ const linux: DiskPersonality = {
 /** The personalities of the simulated disk. */
 export const diskPersonalities = {
   linux,
-  // Stricter than Windows is with Node's own files, which Node opens with FILE_SHARE_DELETE. Other programs do not.
+  // Stricter than real Windows is for files that Node opens, because Node uses FILE_SHARE_DELETE. Other programs do not use this flag.
   windows: {
     ignoresCase: true,
     invalidNames: /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)|[<>:"\\|?*\x00-\x1f]|[. ]$/i,

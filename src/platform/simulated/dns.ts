@@ -4,7 +4,7 @@ import type { DnsAnswer } from '../host-lookups.ts';
 export class SimulatedDns {
   readonly #addresses = new Map<string, string>();
   readonly #aliases = new Map<string, string>();
-  /** Answers that differ from the truth, by asking host and name. */
+  /** Wrong answers, by the host that asks and the name that it asks for. */
   readonly #wrongAnswers = new Map<string, DnsAnswer>();
   readonly #delaysMs = new Map<string, number>();
 
@@ -37,7 +37,7 @@ export class SimulatedDns {
     this.#addresses.set(other, address);
   }
 
-  /** Makes the `askers` get their current answer for a name until {@link correct}, even if the address changes. */
+  /** Makes the `askers` keep getting their current answer for a name until {@link correct} is called, even if the address changes. */
   freeze(name: string, askers: readonly string[]): void {
     for (const asker of askers) this.#wrongAnswers.set(`${asker} ${name}`, this.answer(name, asker));
   }

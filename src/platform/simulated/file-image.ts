@@ -41,8 +41,8 @@ export class FileImage {
   /** Pages that are only on the disk, because the page cache has evicted them. */
   readonly #evictedPages = new Set<number>();
   /**
-   * The file as if the changes of failed syncs had never been made; see {@link loseChanges}. All later changes and syncs also apply to it,
-   * and a crash restores it. Undefined if no sync has failed.
+   * A copy of the file without the changes whose sync has failed; see {@link loseChanges}. All later changes and syncs also apply to this
+   * copy, and a crash restores it. Undefined if no sync has failed.
    */
   #withoutLost: FileImage | undefined;
 
@@ -115,7 +115,7 @@ export class FileImage {
     return position + length <= this.content.size;
   }
 
-  /** Reads bytes, which are then in the page cache, together with those after them. */
+  /** Reads bytes, and loads them into the page cache, together with the read-ahead bytes after them. */
   read(position: number, length: number): Buffer {
     const end = position + length + readAheadBytes;
     for (const page of this.#evictedPages) if ((page + 1) * pageSize > position && page * pageSize < end) this.#evictedPages.delete(page);

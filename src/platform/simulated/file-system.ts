@@ -11,7 +11,7 @@ import type { SharedDiskState } from './shared-disk-state.ts';
 export class SimulatedFileSystem implements FileSystem {
   readonly #state: SharedDiskState;
   readonly #locked = new Set<Node>();
-  /** The open files. Empty if the personality does not care about them. */
+  /** The open files. Empty if the personality has no restrictions for open files. */
   readonly #openFiles = new Set<SimulatedDiskFile>();
   #alive = true;
 

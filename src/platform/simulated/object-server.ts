@@ -5,7 +5,7 @@ import type { SeededRandom } from './random.ts';
 import type { SimulatedWorld } from './world.ts';
 
 const timeoutMs = 250;
-/** A listing is no snapshot: each page is a request of its own. */
+/** Objects per page of a listing. A listing is not a snapshot, because each page is a separate request. */
 const pageSize = 25;
 
 /** The ways in which a request fails. The client cannot tell them apart. */
@@ -17,7 +17,10 @@ export class SimulatedObjectServer {
   readonly store = new MemoryObjectStore();
   /** The hosts that cannot reach the server. */
   readonly unreachableFrom = new Set<string>();
-  /** How often writes and deletions fail, and how long after its timeout a late request can take effect. Its sender may be dead by then. */
+  /**
+   * How often writes and deletions fail, and how long after its timeout a late request can take effect. The sender of a late request may
+   * have crashed by then.
+   */
   faults: { readonly probability: number; readonly maxLateMs: number } | undefined;
   /** All writes fail while the store is full. All requests fail while it refuses the credentials. */
   condition: 'full' | 'refused' | undefined;
@@ -25,7 +28,7 @@ export class SimulatedObjectServer {
   unwritablePrefix: string | undefined;
   /** How often a bit of an upload flips on its way. */
   damageProbability = 0;
-  /** Whether the server stores such an upload, instead of rejecting it. */
+  /** Whether the server stores a damaged upload, instead of rejecting it. */
   ignoresChecksums = false;
   /** Objects that the server has, but reports as missing. Listings omit those with `isUnlisted`. */
   readonly denied = new Map<string, { readonly isUnlisted: boolean }>();
@@ -129,7 +132,8 @@ export class SimulatedObjectServer {
   #drawFailure(host: string, isChange: boolean): (typeof failures)[number] | undefined {
     if (this.reliableHosts.has(host)) return undefined;
     if (this.unreachableFrom.has(host)) return 'lost request';
-    // A client reads much after each failure. If reads failed as often, it would rarely get to the next change.
+    // Reads fail ten times less often than changes. A client does many reads after each failure, and would otherwise rarely get to its next
+    // change.
     return this.#random.chance((this.faults?.probability ?? 0) / (isChange ? 1 : 10))
       ? failures[this.#random.below(failures.length)]
       : undefined;

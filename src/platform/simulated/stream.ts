@@ -159,7 +159,7 @@ export class Stream {
     if (acknowledged > 0) this.sendAcknowledgement(acknowledged);
   }
 
-  /** A slow link delivers something ten times per second. */
+  /** Limits the size of TCP segments, so that even a slow link delivers ten of them per second. */
   get #maxSegmentBytes(): number {
     return Math.min(maxSegmentBytes, Math.ceil(this.#link.conditions.bytesPerSecond / 10));
   }

@@ -48,7 +48,7 @@ describe.each([
     expect(withFallback(outcomes)).toEqual(outcomes());
   });
 
-  test('the encoder writes one member or frame for several blocks', () => {
+  test('the encoder writes several blocks as a single gzip member or zstd frame', () => {
     expect(withFallback(() => compress(codec, large))).toEqual(compressWithNode(large));
   });
 

@@ -1,4 +1,7 @@
-/** The fallback of zlib.ts: adapts functions that need all input, and return all output. They block longer, and use more memory. */
+/**
+ * The fallback for zlib.ts: adapters for functions that take all input and return all output in one call. These functions block longer, and
+ * use more memory.
+ */
 import { isError } from '#platform/built-in-types.ts';
 import { createTooLargeError, MalformedDataError } from './failures.ts';
 import { type Chunks, chunkBytes, type DecoderOutput, type Encoder, noBytes } from './format.ts';

@@ -77,7 +77,10 @@ export class Decompressor implements MemoryMeter {
     return this.bytes.subarray(this.at);
   }
 
-  /** Returns unread bytes that stay valid. Hands over the buffer of large data, because a copy would double its memory. */
+  /**
+   * Returns unread bytes that stay valid after later reads. For large data, hands over the internal buffer, because a copy would double the
+   * memory use.
+   */
   keep(count: number): Buffer {
     const bytes = this.bytes.subarray(this.at, this.at + count);
     if (this.#output === undefined) return bytes;
@@ -113,7 +116,10 @@ export class Decompressor implements MemoryMeter {
     else if (dropped > 0 || bytes.buffer !== this.#joined.buffer) this.#join(bytes.subarray(dropped), 0, count);
   }
 
-  /** Appends a chunk to the first bytes of the joined data. The buffer grows with the data, because a declared length may be wrong. */
+  /**
+   * Appends a chunk after the first `keptBytes` of the joined data. The buffer grows as data arrives, because a declared length may be
+   * wrong.
+   */
   #join(chunk: Buffer, keptBytes: number, count: number): void {
     const size = keptBytes + chunk.length;
     const previous = this.#joined;

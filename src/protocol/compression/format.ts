@@ -31,10 +31,15 @@ export type Chunks = Generator<Buffer, void, void>;
 
 export const noBytes: Buffer = Buffer.alloc(0);
 
-/** Every decoder is charged for this much of its output. So a long decompression counts as a large reservation, and leaves room for short ones. */
+/**
+ * Minimum window size for which a decoder is charged as it produces output. A long decompression therefore counts as a large reservation,
+ * which leaves room for short decompressions.
+ */
 const minWindowBytes = 2 * 1024 * 1024;
 
-/** The buffer of the last decoder that has ended. Most batches are decompressed one after the other, and then allocate nothing. */
+/**
+ * The buffer of the last finished decoder, kept for reuse. Most batches are decompressed one after the other, so they need no new buffer.
+ */
 let spareBuffer: Buffer | undefined;
 
 /** The memory of one decoder: the buffer for its chunks, and the earlier output that it keeps to resolve references. */
@@ -74,7 +79,7 @@ export class DecoderOutput {
     this.#windowBytes = Math.max(this.#windowBytes, bytes);
   }
 
-  /** Charges memory that the decoder allocates itself. It replaces the memory of an earlier call. */
+  /** Charges memory that the decoder allocates itself. `bytes` is the new total, and is not added to the amount of an earlier call. */
   reserve(bytes: number): void {
     if (bytes <= this.#reservedBytes) return;
     this.#memory.add(bytes - this.#reservedBytes);

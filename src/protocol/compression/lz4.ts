@@ -25,7 +25,7 @@ const endMark = Buffer.alloc(4);
 /** A match refers to at most this much earlier output. */
 const windowBytes = 64 * 1024;
 
-/** Each call of the library clears 64 KiB, which would make a batch of tiny blocks slow. */
+/** Minimum block size for the library. Each library call clears 64 KiB, which would make a batch of tiny blocks slow. */
 const minLibraryBytes = 256;
 
 export const lz4: Format = {
@@ -126,7 +126,7 @@ class Lz4FrameDecoder {
     if (flags & blockChecksums && xxhash32(this.#bytes, from, from + size) !== this.#uint32('a block checksum'))
       throw new MalformedDataError('lz4', 'the checksum of an LZ4 block does not match');
     if (flags & independentBlocks) this.#written = 0;
-    // Moving the window after each block would make tiny blocks slow.
+    // Move the window only occasionally, because moving it after each block would make tiny blocks slow.
     if (this.#written > 2 * windowBytes) {
       this.#output.buffer(0).copyWithin(0, this.#written - windowBytes, this.#written);
       this.#written = windowBytes;
@@ -165,8 +165,8 @@ class Lz4FrameDecoder {
 }
 
 /**
- * Checks a block, and measures its decompressed size. With `output`, it also decodes the block: one that is tiny or linked, or that the library has
- * not taken. A match at distance 0 yields zeros, as in Kafka.
+ * Validates a block, and measures its decompressed size. With `output`, also decodes the block. This is needed for tiny blocks, linked
+ * blocks, and blocks that the library did not decode. A match at distance 0 yields zeros, as in Kafka.
  * @param start size of the earlier output, to which matches may refer
  */
 function readSequences(

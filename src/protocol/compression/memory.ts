@@ -12,7 +12,7 @@ export interface DecompressionAccount {
 
 /** Counts the memory of one piece of work. */
 export interface MemoryMeter {
-  /** Call it before allocating. Throws if there is no room. A caller that catches errors must rethrow those that it does not know. */
+  /** Charges memory. Call it before allocating. Throws if there is no room, so a caller that catches errors must rethrow unknown errors. */
   add(bytes: number): void;
 }
 
@@ -62,7 +62,7 @@ export function maxLeaseBytes({ limitBytes }: DecompressionAccount): number {
   return Math.floor(limitBytes / 2);
 }
 
-/** Ends an attempt of {@link withMemory}. */
+/** Thrown when the account is full, to end the current attempt of {@link withMemory}. */
 class AccountFull {
   readonly wantedBytes: number;
 

@@ -18,7 +18,10 @@ const blockSize = 32 * 1024;
  */
 const maxCompressionRatio = 22;
 
-/** The library cannot pause within a block. Only raw blocks above the default batch size of clients exceed this. */
+/**
+ * Maximum block size for the library, which cannot pause within a block. Only raw blocks above the default batch size of clients are
+ * larger.
+ */
 const maxLibraryBytes = 1024 * 1024;
 
 export const snappy: Format = {
@@ -97,8 +100,8 @@ function* decompressBlock(bytes: Buffer, from: number, to: number, output: Decod
 }
 
 /**
- * Decompresses the next chunk of a block that the library has not taken: literals, and copies of earlier output. The low two bits of the
- * first byte of each literal or copy are its type.
+ * Decompresses the next chunk of a block that the library did not decode. A block consists of literals, and of copies of earlier output.
+ * The low two bits of an element's first byte give its type.
  */
 function decompressElements(
   bytes: Uint8Array,

@@ -9,7 +9,7 @@ import { MalformedDataError } from './failures.ts';
 import { chunkBytes, type DecoderOutput, type Encoder, type Format, noBytes } from './format.ts';
 import type { MemoryLease } from './memory.ts';
 
-/** Input of one call of zlib. Input can take time without producing any output. */
+/** Maximum input size of one zlib call. The input needs a limit, because it can take time without producing any output. */
 const blockBytes = 64 * 1024;
 /** A stream allocates an output buffer of this size, which {@link Engine} does not use. */
 const streamOptions = { chunkSize: 64 };
@@ -22,7 +22,7 @@ const hasChecksum = 0x04;
 /** Type of a zstd block that contains only one byte, which is repeated. */
 const runLengthBlock = 1;
 
-/** Highest level of zstd whose own window and tables are small. At level 22, they would need 800 MiB. */
+/** Highest zstd level whose default window and tables are small. At level 22, they would need 800 MiB. */
 const maxSmallLevel = 3;
 /** Memory of a zstd encoder for more than one block. */
 const zstdEncoderBytes = 12 * 1024 * 1024;
@@ -154,7 +154,7 @@ interface StreamInternals {
  * thread pool would slow down small batches, and a simulation could not be repeated.
  */
 class Engine {
-  /** A decoder of each codec that has ended. Creating one takes longer than decoding a small batch. */
+  /** One finished decoder per codec, kept for reuse. Creating a decoder takes longer than decoding a small batch. */
   static readonly #spares: Record<string, Engine | undefined> = {};
   /** Set this when a decoder has read its data completely, without an error. Only such a decoder is used again. */
   hasEnded = false;
@@ -210,12 +210,12 @@ class Engine {
   }
 
   close(): void {
-    // After more output, the window would hold memory that no budget counts.
+    // Do not reuse a decoder that has produced more than one chunk, because its window would hold memory that no budget counts.
     if (!this.hasEnded || this.#outputBytes > chunkBytes || Engine.#spares[this.#codec] !== undefined) {
       this.#stream._handle?.close();
       return;
     }
-    // zstd starts each frame with a fresh state, and its reset would create a new decoder.
+    // Do not reset a zstd decoder. It starts each frame with a fresh state, and a reset would create a new decoder.
     if (this.#codec === 'gzip') this.#stream.reset();
     this.hasEnded = false;
     this.#outputBytes = 0;

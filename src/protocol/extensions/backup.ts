@@ -8,8 +8,8 @@ export const cutSteps = { announce: 0, hold: 1, release: 2 } as const;
 export const writeStates = { open: 0, draining: 1, closed: 2 } as const;
 
 /**
- * TakeBackupCut: the controller collects the high watermarks of one instant. It tells each broker what is uploaded, then makes all brokers
- * hold their high watermarks, and releases them when all have responded.
+ * TakeBackupCut: the controller collects the high watermarks of one instant. First it tells each broker what is uploaded. Then it makes all
+ * brokers hold their high watermarks. When all brokers have responded, it releases the hold.
  */
 export const takeBackupCut = defineApi({
   key: 10_011,
@@ -21,15 +21,18 @@ export const takeBackupCut = defineApi({
     brokerId: int32(),
     controllerEpoch: int32(),
     step: int8(),
-    /** Connects a release with its hold. It increases with each cut of a controller. */
+    /** Matches a `release` step with its `hold` step. The id increases with each cut of a controller. */
     cutId: int32(),
     /** For the step `announce`: the partitions of this broker that have records in the bucket. */
     uploaded: array({ topicId: uuid(), partition: int32(), endOffset: int64(), lastEpoch: int32(), stableOffset: int64() }),
-    /** For the step `announce`: the entry that has these records. A broker reads it to prove that it has the same bucket. */
+    /**
+     * For the step `announce`: the bucket entry that has the uploaded records. A broker reads the entry to prove that it uses the same
+     * bucket.
+     */
     entry: struct({ sequence: float64(), writtenAtMs: float64(), writerToken: string('text') }, { tag: 0 }),
   },
   response: {
-    /** REQUEST_TIMED_OUT for a release if the hold had ended earlier. */
+    /** REQUEST_TIMED_OUT for the step `release` if the hold had already ended. */
     errorCode: errorCode(),
     errorMessage: string({ nullable: '0+', default: null }),
     /** For the step `hold`: the offset of the broker's metadata. */
@@ -49,7 +52,10 @@ export const takeBackupCut = defineApi({
       compactedBytes: int64(),
       /** Compaction has removed tombstones only below this offset. */
       purgedOffset: int64(),
-      /** With remote.storage.enable: the partition epoch for which `logStartOffset` is final. Otherwise, or during DeleteRecords, -1. */
+      /**
+       * With remote.storage.enable: the partition epoch for which `logStartOffset` is final. -1 without that setting, or during
+       * DeleteRecords.
+       */
       tieringEpoch: int32({ default: -1 }),
       /** The local log start offset if earlier records are only in the bucket; otherwise -1. */
       remoteEndOffset: int64({ default: -1n }),
@@ -62,8 +68,8 @@ export const takeBackupCut = defineApi({
 });
 
 /**
- * AwaitBackup: a broker that is about to stop asks the others whether they stay, and the controller for one more upload. A running broker
- * asks the controller for the lease of the bucket.
+ * AwaitBackup: a stopping broker asks the other brokers whether they keep running, and asks the controller for one more upload. A running
+ * broker uses this API to ask the controller for the bucket lease.
  */
 export const awaitBackup = defineApi({
   key: 10_016,
@@ -73,7 +79,7 @@ export const awaitBackup = defineApi({
   listeners: ['broker', 'controller'],
   request: {
     brokerId: int32(),
-    /** How long the response may wait for a new upload. With 0, there is none. */
+    /** How long the response may wait for a new upload. 0 requests no upload. */
     timeoutMs: int32({ tag: 0, default: 3000 }),
   },
   response: {
@@ -91,7 +97,7 @@ export const awaitBackup = defineApi({
     isAtPoint: bool({ tag: 4, default: false }),
     /** Whether the recipient still waits for its last upload. */
     isWaiting: bool({ tag: 5, default: false }),
-    /** How long no successor can take over the bucket, as far as the recipient knows. */
+    /** Time during which no successor can take over the bucket, as far as the recipient knows. */
     leaseMs: float64({ tag: 6, default: 0 }),
   },
 });

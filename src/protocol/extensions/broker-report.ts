@@ -43,7 +43,7 @@ export interface ActivityReports {
 export interface FetchingConsumer {
   readonly clientId: string;
   readonly host: string;
-  /** Time since the response to its next fetch was due. */
+  /** Time since the maximum wait time of the consumer's last fetch has expired. */
   readonly idleMs: number;
   /** The last fetch of each partition. Offsets are decimal. */
   readonly fetches: readonly {
@@ -51,7 +51,7 @@ export interface FetchingConsumer {
     /** The offset of the first fetch on this connection. */
     readonly firstOffset: string;
     readonly offset: string;
-    /** The consumer has received no record from here on. */
+    /** The consumer has received no record at or above this offset. */
     readonly limit: string;
     readonly ageMs: number;
   }[];
@@ -172,7 +172,7 @@ export interface ListedClient extends ConnectedClient {
   readonly errors: ClientError[];
   /** Number of series that the client has sent on this connection. */
   readonly metricCount: number;
-  /** Undefined if they were not requested, or if the list already has too many. */
+  /** The metrics of the client. Undefined if they were not requested, or if the list already has too many metrics. */
   readonly metrics?: { readonly name: string; readonly attributes: Record<string, string>; readonly value: number }[];
 }
 
@@ -199,7 +199,7 @@ export interface ClientError {
   readonly message?: string | undefined;
 }
 
-/** Connections of the same host that were refused, or closed because of an error of the client, for the same reason. */
+/** A group of connections from one host that were refused, or closed after a client error, for the same reason. */
 export interface Refusal {
   readonly address: string;
   readonly timestamp: number;

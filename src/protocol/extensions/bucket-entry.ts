@@ -1,7 +1,7 @@
 /** The content of the entries and catalogs in a bucket; see docs/internals/bucket.md. Tagged fields can extend it. */
 import { array, bool, defineMessage, float64, int8, int16, int32, int64, string, struct, uuid } from '../schema/index.ts';
 
-/** Sequence numbers and times are exact in a double. */
+/** Field type of sequence numbers and times, which a double represents exactly. */
 const number = () => float64();
 const pointReference = () => ({ sequence: number(), timeMs: number() });
 const openTransactions = () => array({ producerId: int64(), producerEpoch: int16(), firstOffset: int64() });
@@ -15,7 +15,7 @@ export const bucketEntryHead = defineMessage({
     /** Wall-clock time of the last cut. */
     timeMs: number(),
     writtenAtMs: number(),
-    /** The last batch of the metadata log that the writer has seen identifies its history. */
+    /** The writer of the entry. The last batch that it has seen in the metadata log identifies its history. */
     writer: struct({
       clusterId: string(),
       controllerEpoch: int32(),
@@ -29,13 +29,13 @@ export const bucketEntryHead = defineMessage({
     oldestSequence: number(),
     /** `bucket.retention.ms`, for readers that have only the bucket. */
     retentionMs: number(),
-    /** Restore points to which the oldest one can advance. An entry adds at most one. */
+    /** Restore points that can later become the oldest restore point. An entry adds at most one mark. */
     marks: array(pointReference()),
     /** Whether the entry has the offsets of a cut. */
     hasCut: bool(),
-    /** Why the cut is no restore point. */
+    /** The reasons why the cut is not a restore point. */
     problems: array(string()),
-    /** The first entry chooses it, and all others repeat it. */
+    /** Id of the prefix. The first entry chooses the id, and all later entries repeat it. */
     prefixId: string({ tag: 0, default: '' }),
     /** Random for each uploader and each successor lease. The cluster stores it before it writes. */
     writerToken: string({ tag: 1, default: '' }),
@@ -43,13 +43,13 @@ export const bucketEntryHead = defineMessage({
     isReleased: bool({ tag: 2, default: false }),
     /** `bucket.idle.interval.ms` of the writer. */
     idleIntervalMs: int32({ tag: 3, default: 60_000 }),
-    /** The retention and cleanup configs that the brokers have set for all topics, under their names in a topic. */
+    /** The broker-level defaults for retention and cleanup, under their topic config names. */
     topicDefaults: array({ name: string(), value: string() }, { tag: 4 }),
     /** Whether clients need TLS, a login or ACLs. */
     isSecure: bool({ tag: 5, default: false }),
-    /** In a stored catalog: the objects that its writer could not read. It lacks their content. */
+    /** In a stored catalog: the objects that the writer could not read. The catalog lacks their content. */
     unreadable: array({ object: string(), sequence: number(), message: string() }, { tag: 6 }),
-    /** In a stored catalog: no log has a higher id, not even one of an unreadable entry. */
+    /** In a stored catalog: the upper bound of all log ids, including those in unreadable entries. */
     maxLogId: int32({ tag: 7, default: 0 }),
     /** `offsets.retention.minutes` of the writer; 0 if it is unknown. */
     offsetsRetentionMinutes: int32({ tag: 8, default: 0 }),
@@ -78,7 +78,7 @@ export const bucketEntryItems = defineMessage({
       /** The transactions without a marker below `endOffset`. */
       openTransactions: openTransactions(),
     }),
-    /** Each replaces the extents of its log that it overlaps. */
+    /** Each of these extents replaces the overlapping extents of the same log. */
     extents: array({
       logId: int32(),
       /** Compaction may have removed the first records. Within the range of a restore point, a hole between extents means damage. */
@@ -93,7 +93,7 @@ export const bucketEntryItems = defineMessage({
       position: int32(),
       bytes: int32(),
       objectBytes: int32(),
-      /** How often the records were merged. */
+      /** Number of times that the records were merged. */
       level: int8(),
       /** The first entry whose cut no longer needs this extent; 0 if the newest one does. */
       expiredAt: number(),

@@ -50,7 +50,7 @@ export const alterCertificates = defineApi({
      * - `finish`: stops sending the cross-signed certificate to clients.
      */
     step: string('identifier'),
-    /** The CAs of the broker before the step. The step fails if the broker has others. */
+    /** The CAs that the broker should have before the step. The step fails if the broker has different CAs. */
     expectedAuthorityIds: array(string('identifier')),
     certificates: string('text'),
     secret: string('text'),

@@ -61,7 +61,7 @@ export const alterClusterGoals = defineApi({
   request: {
     /** If true, the request cancels the goals that it names. A retired broker can then join the cluster again. */
     cancel: bool({ default: false }),
-    /** Brokers to retire. Brokers that are already retired are no error. */
+    /** Brokers to retire. Naming a broker that is already retired is not an error. */
     retire: array(int32(), { unique: true }),
     /** Allows a retirement to lower replication factors, if too few brokers stay. */
     allowFewerReplicas: bool({ default: false }),
@@ -108,7 +108,7 @@ export const describeClusterGoals = defineApi({
     /** The work that this controller has completed for the current goals. Starts at 0 again after a controller election. */
     completedMoves: int32({ default: 0 }),
     completedBytes: int64({ default: 0n }),
-    /** All reassignments that are running, also those that Kafka's tools have started. */
+    /** All running reassignments, including those that Kafka's tools have started. */
     runningMoves: array({ ...move(), copiedBytes: int64() }),
   },
 });

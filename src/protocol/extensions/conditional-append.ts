@@ -1,7 +1,7 @@
 /**
- * Compare-and-append: a leader appends a batch only if the log ends at the expected offset. Kafka's protocol has no such condition. The
- * batch contains it in its base offset, which producers otherwise set to 0. A broker that does not know conditions, such as Apache Kafka,
- * rejects the batch with INVALID_RECORD, so it never ignores the condition.
+ * Compare-and-append: a leader appends a batch only if the log ends at the expected offset. Kafka's protocol has no such condition. So the
+ * condition is encoded in the base offset of the batch, which producers otherwise set to 0. A broker without this feature, such as Apache
+ * Kafka, rejects the batch with INVALID_RECORD, so the condition is never ignored.
  */
 
 /** Base offset for the expected end offset 0. It is far below all numbers that a faulty producer may send. */

@@ -5,7 +5,7 @@ import { outcome } from './outcome.ts';
 /** `endOffset` is exclusive. */
 const range = () => ({ topicId: uuid(), partition: int32(), startOffset: int64(), endOffset: int64() });
 
-/** ReadIntactBatches: a broker asks a leader or follower for the first committed batches that it has of a damaged range. */
+/** ReadIntactBatches: a broker asks another replica (leader or follower) for its first committed batches within a damaged range. */
 export const readIntactBatches = defineApi({
   key: 10_020,
   name: 'ReadIntactBatches',
@@ -20,7 +20,7 @@ export const readIntactBatches = defineApi({
   },
   response: {
     ...outcome(),
-    /** `records` has all batches of the replica between these offsets. They are equal if it has nothing of the range. */
+    /** `records` has all batches of the replica between these offsets. The offsets are equal if the replica has no part of the range. */
     startOffset: int64({ default: -1n }),
     endOffset: int64({ default: -1n }),
     records: bytes(),

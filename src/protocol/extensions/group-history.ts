@@ -8,7 +8,7 @@ export const describeGroupHistory = defineApi({
   flexible: '0+',
   listeners: ['broker'],
   request: {
-    /** Null: all groups for which records wait. Brokers keep copies of these, in case they become the coordinator. */
+    /** Null selects all groups that have records waiting. Brokers keep copies of these histories, in case they become the coordinator. */
     groupIds: array(string('groupId'), { unique: true, nullable: '0+' }),
     /** How many of the newest samples to return. */
     maxSamples: int32(),
@@ -22,13 +22,19 @@ export const describeGroupHistory = defineApi({
       samples: array({ ageMs: int32(), lag: float64() }),
       /** The age of the last sample, to which the times in `partitions` refer. */
       sampleAgeMs: float64(),
-      /** Some of the members for which a rebalance has waited at the last sample, the longest wait first. */
+      /** Some of the members that a rebalance was waiting for at the last sample, the longest wait first. */
       awaitedMembers: array({ memberId: string(), clientId: string(), host: string(), waitedMs: float64(), timeoutMs: float64() }),
-      /** Some of the subscriptions, each with one of its clients, and with the topics that set it apart first. Empty if all are equal. */
+      /**
+       * Some of the subscriptions, each with one of its clients. `topics` starts with the topics that distinguish the subscription. Empty
+       * if all subscriptions are equal.
+       */
       subscriptions: array({ clientId: string(), members: int32(), topics: array(string()), topicCount: int32() }),
-      /** Whether the group has just read without having members, as Flink, Spark and HTTP clients do. */
+      /** Whether the group has recently consumed without members, as Flink, Spark and HTTP clients do. */
       readsWithoutMembers: bool(),
-      /** Oldest first. Rebalances that follow each other within seconds count as one, and the leave of the last member is none. */
+      /**
+       * Ages of the rebalances, oldest first. Rebalances within seconds of each other count as one. It does not count as a rebalance when
+       * the last member leaves.
+       */
       rebalanceAgesMs: array(int32()),
       /** Members that were throttled within the last quota window. */
       throttles: array({ clientId: string(), brokerId: int32(), quota: string(), limit: float64() }),
@@ -42,9 +48,9 @@ export const describeGroupHistory = defineApi({
         endOffset: int64(),
         /** The end offset at the last samples, oldest first. They show when the unread records have arrived. */
         ends: array({ offset: int64(), ageMs: float64() }),
-        /** Time since the sample at which `offset` was new. */
+        /** Time since the first sample with the current `offset`. */
         unchangedMs: float64(),
-        /** For how long the group has been stable without giving the partition to one of its subscribers. Otherwise -1. */
+        /** How long the group has been stable without assigning the partition to a subscriber; -1 if this does not apply. */
         unassignedMs: float64(),
         /** Before this offset, the group has only transaction markers and aborted records left. */
         emptyUpTo: int64(),
@@ -52,13 +58,16 @@ export const describeGroupHistory = defineApi({
         hasSeenRecord: bool(),
         /** False only if the group has members, and none of them subscribes to the topic. */
         isSubscribed: bool(),
-        /** The last member that had the partition. `isPresent`: it still has it, or was removed from the group while it held records. */
+        /**
+         * The last member that owned the partition. `isPresent` is true if the member still owns it, or was removed from the group while it
+         * held records.
+         */
         owner: struct({ memberId: string(), clientId: string(), host: string(), isPresent: bool() }, { nullable: '0+' }),
         /** For how long readable records have waited at `offset`. -1 if none waits. */
         waitingMs: float64(),
         /** The part of `waitingMs` in which `owner` was present. */
         ownedMs: float64(),
-        /** How often a consumer has replaced another one while records waited at `offset`. */
+        /** Number of times that one consumer has replaced another while records waited at `offset`. */
         restarts: int32(),
         lastRestartAgeMs: float64(),
         /** The last fetch of the owner. Null if it is unknown, or if the group makes progress. */
@@ -82,5 +91,5 @@ export type PartitionFacts = GroupHistory['partitions'][number];
 export const sampleIntervalMs = 10_000;
 /** A consumer that has not fetched for this long is busy with something else. */
 export const awayAfterMs = 15_000;
-/** Kafka Connect commits once per minute. */
+/** Longest commit interval that is still normal: Kafka Connect commits once per minute. */
 export const slowestUsualCommitMs = 70_000;

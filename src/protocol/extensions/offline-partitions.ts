@@ -36,9 +36,9 @@ export const describeReplicas = defineApi({
       /** The leader epochs that have records, oldest first. */
       epochs: array({ leaderEpoch: int32(), endOffset: int64() }),
       damagedRanges: damagedRanges(),
-      /** The log has had all records below this offset. Above `logEndOffset` only if the end of the log is damaged. */
+      /** The log once had all records below this offset. It exceeds `logEndOffset` only if the end of the log is damaged. */
       formerEndOffset: int64({ default: -1n }),
-      /** False if the log may have had records from `formerEndOffset` on. */
+      /** False if the log may also have had records at or above `formerEndOffset`. */
       isFormerEndExact: bool({ default: true }),
       /** First offset of the oldest transaction whose marker may be among the records that this log lacks; -1 if there is none. */
       openTransactionOffset: int64({ default: -1n }),
@@ -80,7 +80,7 @@ export const salvageReplica = defineApi({
   listeners: ['broker'],
   request: {
     ...offlinePartition(),
-    /** As in the response to DescribeReplicas. If the broker finds other damage, it changes nothing. */
+    /** The value from the DescribeReplicas response. If the broker now finds different damage, it changes nothing. */
     logEndOffset: int64(),
     damagedRanges: damagedRanges(),
   },

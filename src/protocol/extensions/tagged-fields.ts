@@ -62,13 +62,13 @@ export const brokerHeartbeatRequestExtensions = {
 export const alterPartitionRequestExtensions = {
   /** Ends a handover instead of changing the ISR: the in-sync replica that has all records of the leader, or -1 to cancel. */
   successor: int32({ versions: '2+', tag: 10_000, default: -2 }),
-  /** The leader steps down because it lacks records of the new ISR. So do its followers. */
+  /** The leader steps down because it lacks records that the new ISR has. Its in-sync followers lack these records too. */
   lacksRecords: bool({ versions: '2+', tag: 10_001, default: false }),
 };
 
 /** Fields of a Fetch request. */
 export const fetchRequestExtensions = {
-  /** Set by the uploader of the backup. It reads like a consumer, but does not count as one. */
+  /** Set by the backup uploader, which reads like a consumer but does not count as a consumer. */
   isUpload: bool({ versions: '12+', tag: 10_000, default: false, ignorable: true }),
   /** The client reads only to measure lag. Any client can set this, so it must affect only statistics, never quotas or ACLs. */
   isProbe: bool({ versions: '12+', tag: 10_001, default: false, ignorable: true }),
@@ -76,11 +76,14 @@ export const fetchRequestExtensions = {
 
 /** Fields of a partition in the Fetch request of a follower. */
 export const fetchRequestPartitionExtensions = {
-  /** The follower's log has diverged, but it has all records of the leader below this offset. It asks again before it truncates. */
+  /**
+   * Set if the follower's log has diverged: the follower has all records of the leader below this offset. The follower fetches again before
+   * it truncates.
+   */
   commonEndOffset: int64({ versions: '12+', tag: 10_000, default: -1n }),
 };
 
-/** Fields of a partition in a Fetch response. Consumers get only those about the bucket. */
+/** Fields of a partition in a Fetch response. Consumers get only the fields that concern the bucket. */
 export const fetchPartitionExtensions = {
   /**
    * Set if compaction has removed tombstones above the fetch offset. The follower may still have records that these tombstones deleted
@@ -96,11 +99,11 @@ export const fetchPartitionExtensions = {
     { versions: '12+', tag: 10_000 },
   ),
   /**
-   * Set with `divergingEpoch` if the logs diverge at an offset that compaction has removed on the leader: the offset of the leader's next
-   * record. Otherwise -1.
+   * Set together with `divergingEpoch` if the logs diverge at an offset that compaction has removed on the leader. The value is the offset
+   * of the leader's next record. Otherwise -1.
    */
   compactionGapEnd: int64({ versions: '12+', tag: 10_001, default: -1n }),
-  /** Whether the leader knows no reason for its log start offset but its first segment. Earlier records may have been removed by mistake. */
+  /** Whether the leader has only inferred its log start offset from its first segment. Earlier records may have been removed by mistake. */
   isLogStartGuessed: bool({ versions: '12+', tag: 10_004, default: false }),
   /** Set with OFFSET_MOVED_TO_TIERED_STORAGE: where the follower restarts its log. */
   localLogStart: struct(
@@ -124,7 +127,10 @@ const obstacle = () => ({ cause: string(), remedy: string(), canGiveUp: bool() }
 export const describeLogDirsResultExtensions = {
   /** The `-stray` directories with bytes that the broker could not use, oldest first. */
   setAside: array({ path: string(), bytes: int64(), timeMs: int64(), reason: string() }, { versions: '2+', tag: 10_000, ignorable: true }),
-  /** Offsets that are not repaired yet. `endOffset` is exclusive. The outcome of transactions from `undecidedOffset` up to them is unknown. */
+  /**
+   * Offset ranges that are not repaired yet. `endOffset` is exclusive. The outcome of transactions between `undecidedOffset` and the range
+   * is unknown.
+   */
   damagedRanges: array(
     { partition: string(), startOffset: int64(), endOffset: int64(), undecidedOffset: int64(), ...obstacle() },
     { versions: '2+', tag: 10_005, ignorable: true },
@@ -148,7 +154,7 @@ export const describeQuorumPartitionExtensions = {
     {
       /** The broker that responds. */
       self: struct(replicaKey()),
-      /** The brokers that it has found at the addresses in its `--peers`. */
+      /** The brokers that this broker has found at its `--peers` addresses. */
       foundPeers: array(replicaKey()),
     },
     { versions: '2+', tag: 10_000, ignorable: true },

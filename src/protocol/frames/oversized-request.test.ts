@@ -39,11 +39,11 @@ test.each([3, 8, 9, 12, 13])('each partition of a Produce request v%i gets MESSA
   );
 });
 
-test('a request with acks=0 and a truncated request have no response', () => {
+test('an oversized request gets no response if it has acks=0 or is truncated', () => {
   expect([read(produceFrame(9, { acks: 0 })), read(produceFrame(9).subarray(0, -10))]).toEqual([undefined, undefined]);
 });
 
-test('other APIs, and lists that would fill the memory, are refused', () => {
+test('an oversized request is refused if it is not a Produce request, or if its lists would fill the memory', () => {
   const other = Buffer.concat(encodeRequest(metadata, 1, header, { topics: [] })).subarray(4);
 
   expect(() => read(other)).toThrow(ProtocolError);

@@ -6,12 +6,12 @@ import { encodeResponse } from './frames.ts';
 const maxKeptBytes = 64 * 1024;
 const firstVersionWithTopicIds = 13;
 
-/** Reads a part of a request. It yields how many bytes it needs next, or how many it skips as a negative number. */
+/** Parses a part of a request. Yields the number of bytes that it needs next, or a negative number to skip that many bytes. */
 type Parser<Result> = Generator<number, Result, Reader>;
 
 /**
  * Reads a request that is too large for the broker's memory, without keeping its records. A producer then gets MESSAGE_TOO_LARGE for each
- * partition. After a closed connection, it would send the same request again and again.
+ * partition. If the broker closed the connection instead, the producer would resend the same request again and again.
  */
 export class OversizedRequest {
   readonly #parser: Parser<Buffer[] | undefined>;
@@ -27,7 +27,7 @@ export class OversizedRequest {
     this.#step = this.#parser.next();
   }
 
-  /** The encoded response. Undefined if the request is incomplete, or has none (acks=0). */
+  /** The encoded response. Undefined if the request is incomplete, or expects no response (acks=0). */
   get response(): Buffer[] | undefined {
     return this.#step.done ? this.#step.value : undefined;
   }

@@ -48,7 +48,7 @@ test.each([-1, 0, 1])('a gzip member may end %i bytes after the input of one ste
   expect(summarize(new RecordBatch(batch))).toEqual(summarize(plain));
 });
 
-test('two batches can be read in turns, although decoders reuse their buffers', () => {
+test('reading two batches alternately works, although decoders reuse their buffers', () => {
   const readers = ['a', 'b'].map((text) => {
     const plain = buildRecordBatch({ records: Array(3).fill({ value: text }) });
     return new RecordBatch(

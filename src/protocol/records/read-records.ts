@@ -77,7 +77,7 @@ function timestampAfter(batch: BatchHeader, delta: number | bigint): bigint {
   return delta === 0 ? batch.baseTimestamp : BigInt.asIntN(64, batch.baseTimestamp + BigInt(delta));
 }
 
-/** Validates all records of a batch without holding any of them, except for an observer. Throws the errors of {@link RecordReader}. */
+/** Validates all records of a batch. Holds a record in memory only if an observer needs it. Throws the errors of {@link RecordReader}. */
 export function* summarizeRecords(content: Decompressor, batch: BatchHeader, observer?: RecordObserver): Steps<RecordSummary> {
   const { recordCount, lastOffsetDelta, baseTimestamp } = batch;
   const mayScan = isScannable(baseTimestamp);
@@ -107,9 +107,9 @@ export function* summarizeRecords(content: Decompressor, batch: BatchHeader, obs
 }
 
 /**
- * The first step of {@link summarizeRecords}, for records that are not compressed. It is also the last one for nearly all batches.
- * @param at position of the first record in `bytes`, which end with the last one
- * @returns undefined if the records are too many for one step, unusual or malformed
+ * Fast path of {@link summarizeRecords} for uncompressed records. Nearly all batches need no further step.
+ * @param at position of the first record in `bytes`. The buffer ends with the last record
+ * @returns undefined if the records are unusual, malformed, or too many for one step
  */
 export function summarizeAtOnce(bytes: Buffer, at: number, batch: BatchHeader): RecordSummary | undefined {
   const { recordCount, lastOffsetDelta } = batch;
@@ -120,7 +120,10 @@ export function summarizeAtOnce(bytes: Buffer, at: number, batch: BatchHeader): 
   return count === recordCount && content.at === bytes.length ? summaryOf(batch, scan, maxInt64, minInt64, false) : undefined;
 }
 
-/** Near the limits of int64, adding the deltas can overflow, which changes the order of the timestamps. */
+/**
+ * Whether the scan can handle this base timestamp. Near the limits of int64, adding the deltas can overflow, which changes the order of the
+ * timestamps.
+ */
 function isScannable(baseTimestamp: bigint): boolean {
   return baseTimestamp < maxScannedTimestamp && baseTimestamp > minScannedTimestamp;
 }
@@ -152,7 +155,7 @@ function summaryOf(
  */
 export class RecordReader {
   readonly content: Decompressor;
-  /** Number of records that were started. */
+  /** Number of records that the reader has started to read. */
   count = 0;
   /** Size of the current record in bytes. */
   size = 0;
@@ -167,7 +170,7 @@ export class RecordReader {
   /** Sizes of the key and the value; -1 for null. */
   #keySize = -1;
   #valueSize = -1;
-  /** Positions in the decompressed data: of the value of the current record, and after the record. */
+  /** Positions in the decompressed data: the start of the current record's value, and the end of the record. */
   #valueStart = 0;
   #end = 0;
   #isInRecord = false;
@@ -306,7 +309,7 @@ export class RecordReader {
     if (this.content.available < this.#unread) throw this.#truncated();
   }
 
-  /** Skips the key, the value and the headers. Decompresses more only if the record is not held. */
+  /** Skips the key, the value and the headers. Decompresses more data only if the record is not in memory yet. */
   *#readBody(onHeader?: (keyStart: number, keySize: number, valueStart: number, valueSize: number) => void): Steps<void> {
     const { content } = this;
     this.#skip(this.#keySize);
@@ -326,7 +329,7 @@ export class RecordReader {
       const valueSize = this.#length('header value');
       const valueStart = this.#skip(valueSize);
       onHeader?.(keyStart, keySize, valueStart, valueSize);
-      // A header takes less time than a step of the scheduler.
+      // Yield only every 256 headers, because a header takes less time than a step of the scheduler.
       if (left % 256 === 0) yield;
     }
     if (this.#unread !== 0) throw malformedRecord(`it has ${this.#unread} extra bytes after its headers`);

@@ -21,9 +21,8 @@ import { addToSequence } from './sequence.ts';
 /**
  * A view of a record batch (magic 2) in a buffer. The buffer may end after the header, so that a log can be scanned without reading its
  * records. Methods that need the missing records throw CORRUPT_MESSAGE.
- *
- * The view reads each field once: the common small ones at once, and int64 fields on first use, because each allocates a bigint. Change the
- * header only through this view.
+ * The view caches each field. It reads the common small fields immediately, and int64 fields on first use, because each allocates a bigint.
+ * Change the header only through this view.
  */
 export class RecordBatch {
   #source: Buffer;
@@ -209,7 +208,7 @@ export class RecordBatch {
     this.#source.writeInt32BE(leaderEpoch, this.position + layout.partitionLeaderEpoch);
   }
 
-  /** Makes this a view of a copy of the batch, and keeps the fields that it has read. */
+  /** Points this view at a copy of the batch, and keeps the cached fields. */
   moveTo(copy: Buffer, position: number): void {
     this.#source = copy;
     this.position = position;

@@ -7,7 +7,10 @@ export interface RecordError {
   readonly message: string;
 }
 
-/** A produced batch was rejected because some of its records are invalid. The message names the first, because most clients show no others. */
+/**
+ * A produced batch was rejected because some of its records are invalid. The message names the first invalid record, because most clients
+ * do not show the others.
+ */
 export class InvalidRecordsError extends KafkaError {
   /** Sorted by index, and not empty. */
   readonly recordErrors: readonly RecordError[];

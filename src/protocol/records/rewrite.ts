@@ -1,4 +1,4 @@
-/** Copies of a batch with another codec or fewer records. Only the compressed copy is held in memory as a whole. */
+/** Copies a batch with another codec or with fewer records. Only the compressed copy is held in memory as a whole. */
 import type { Steps } from '#platform/steps.ts';
 import type { Codec } from '../compression/codec.ts';
 import { Compressor } from '../compression/compressor.ts';

@@ -8,8 +8,8 @@ const unusual = -1;
 const minRecordLength = 6;
 
 /**
- * Reads a varint without its zigzag decoding: the result is twice the number, or an odd number if the number is negative. Decodes only the
- * shortest encoding of a number, so that {@link sizeOf} the result is the number of bytes read.
+ * Reads a varint without zigzag decoding: the result is twice the number, or an odd number if the number is negative. Accepts only the
+ * shortest encoding of a number, so that {@link sizeOf} can compute the number of bytes read from the result.
  */
 function readZigzag(bytes: Uint8Array, at: number): number {
   const first = bytes[at]!;
@@ -18,7 +18,7 @@ function readZigzag(bytes: Uint8Array, at: number): number {
   return second > 0 && second < 0x80 ? (first & 0x7f) | (second << 7) : readLongZigzag(bytes, at);
 }
 
-/** The rare part of {@link readZigzag}. Without it, that function is small enough to be inlined for each field. */
+/** The slow path of {@link readZigzag}. It is separate, so that `readZigzag` is small enough to be inlined for each field. */
 function readLongZigzag(bytes: Uint8Array, at: number): number {
   let zigzag = 0;
   for (let index = 0; index < maxVarintBytes; index++) {
@@ -36,10 +36,10 @@ function sizeOf(zigzag: number): number {
 
 /** Sees the records of a batch while they are validated. Positions are in `bytes`, which is valid only during a call. A size of -1 means null. */
 export interface RecordObserver {
-  /** The headers of a record come before the record. They can come twice. */
+  /** Called for each header of a record, before `onRecord`. The same header can be reported twice. */
   onHeader(bytes: Buffer, keyAt: number, keySize: number, valueAt: number, valueSize: number): void;
   onRecord(bytes: Buffer, keyAt: number, keySize: number, valueAt: number, valueSize: number): void;
-  /** A compressed record was too large to hold in memory. */
+  /** Called for a compressed record that is too large to hold in memory. */
   onSkippedRecord(): void;
 }
 

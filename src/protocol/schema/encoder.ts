@@ -40,7 +40,7 @@ export function compileSteppedEncoder(fields: Fields, version: number, flexible:
   return createSteppedEncoder(fields, { version, flexible, path: owner });
 }
 
-/** A part of a struct: a run of plain fields, then the list of structs that ends the run, if any. */
+/** A part of a struct: consecutive plain fields, optionally followed by a list of structs. */
 interface StructPart {
   readonly encodePlain: EncodeFunction;
   readonly list?: FieldEncoder & { readonly encodeElement: EncodeFunction | SteppedEncodeFunction };
@@ -65,7 +65,7 @@ function createSteppedEncoder(fields: Fields, context: FieldContext): SteppedEnc
   }
   parts.push({ encodePlain: combineEncoders(plain) });
   return function* (writer, value: Record<string, never>) {
-    // In a generator, for-of allocates an object for each element.
+    // Use an index loop, because in a generator, for-of allocates an object for each element.
     for (let part = 0; part < parts.length; part++) {
       const { encodePlain, list } = parts[part]!;
       encodePlain(writer, value as never);

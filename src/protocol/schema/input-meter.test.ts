@@ -42,7 +42,7 @@ test.each([
   expect(clientStrings.filter((string) => pattern.test(string.path) && string.kind !== kind)).toEqual([]);
 });
 
-test('a topic name above 249 characters is decoded to a short stand-in that starts like it, and equal names get the same stand-in', () => {
+test('an overlong topic name (above 249 characters) decodes to a short stand-in with the same prefix, equal for equal names', () => {
   const [valid, first, second] = ['a'.repeat(249), `${'a'.repeat(30_000)}1`, `${'a'.repeat(30_000)}2`];
   const meter = new InputMeter();
 
@@ -68,7 +68,7 @@ const commit = (groupId: string, partitionCount: number, committedMetadata = '')
   ],
 });
 
-test('an id of 32,767 characters is decoded unchanged, but limits the number of elements that could repeat it', () => {
+test('an id of 32,767 characters is decoded unchanged, but lowers the number of list elements that the request may have', () => {
   const groupId = 'g'.repeat(32_767);
 
   expect(decode(offsetCommit, 8, commit(groupId, 128)).groupId).toBe(groupId);
@@ -97,7 +97,7 @@ test('unknown tagged fields count as elements, also in the header', () => {
   expect(() => decodeRequestHeader(frame)).toThrow(/more than 100000 list elements/);
 });
 
-test('a request is measured by what it decodes to, not by its size', () => {
+test('a request is measured by its decoded content, not by its size on the wire', () => {
   const meter = new InputMeter();
 
   decode(describeGroups, 5, { groups: Array.from({ length: 50_000 }, () => '') }, meter);

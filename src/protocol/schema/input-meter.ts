@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 import { InputLimitError } from './protocol-error.ts';
 import { maxBytesOfKind, type StringKind } from './string-kinds.ts';
 
-/** What a message may decode to. */
+/** Limits on the decoded content of a message. */
 export interface InputLimits {
   /** Maximum number of list elements and tagged fields. */
   readonly maxElements: number;
@@ -19,18 +19,21 @@ const maxShortIdLength = 256;
 const elementBytes = 256;
 
 /**
- * Measures a message of a client while it is decoded, and enforces the limits on what it decodes to. Its size on the wire says little: two
- * bytes can become an object of a hundred.
+ * Measures a client's message while it is decoded, and enforces the limits on its decoded content. The size on the wire says little: two
+ * bytes can become an object of a hundred bytes.
  */
 export class InputMeter {
-  /** The topic names that are too long, by the stand-ins that replace them in the decoded message. Responses contain the original names. */
+  /**
+   * The original names of overlong topics, keyed by the stand-ins that replace them in the decoded message. Responses contain the original
+   * names.
+   */
   originalNames: Map<string, string> | undefined;
   /** Whether the decoded message refers to the bytes of its frame. */
   hasByteFields = false;
   readonly #limits: InputLimits;
   #elements = 0;
   #textLength = 0;
-  /** Length by which the longest id exceeds a short one. */
+  /** Length of the longest id minus `maxShortIdLength`. */
   #longIdLength = 0;
 
   constructor(limits = maxInputLimits) {
@@ -51,8 +54,8 @@ export class InputMeter {
   }
 
   /**
-   * Counts a string, and returns the string to use in its place. A topic name that is too long gets a short stand-in, which is no valid
-   * name either. Handlers therefore respond with their usual error for an invalid or unknown topic.
+   * Counts a string, and returns the string to use in its place. An overlong topic name is replaced by a short stand-in, which is also an
+   * invalid name. Handlers therefore respond with their usual error for an invalid or unknown topic.
    * @throws InputLimitError if the strings of the message are too long
    */
   addString(kind: StringKind, text: string): string {
@@ -68,7 +71,10 @@ export class InputMeter {
     return text;
   }
 
-  /** The stand-in starts like the name, so that the same prefixed ACLs apply to it. The checksum distinguishes the names of a message. */
+  /**
+   * Creates the stand-in for an overlong name. It has the same prefix as the name, so that the same prefixed ACLs apply. A checksum keeps
+   * different names in a message apart.
+   */
   #replaceName(name: string): string {
     const standIn = `${name.slice(0, maxBytesOfKind.topicName).toWellFormed()}... (${crc32(name).toString(16)})`;
     (this.originalNames ??= new Map()).set(standIn, name);

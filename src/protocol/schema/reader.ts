@@ -5,7 +5,10 @@ import { ProtocolError } from './protocol-error.ts';
 import { maxStringBytes } from './string-kinds.ts';
 import { uuidText } from './uuid.ts';
 
-/** Client ids and names of topics and groups repeat in each request. Comparing them is cheaper than decoding and hashing them again. */
+/**
+ * Cache of decoded strings. Client ids, topic names and group names repeat in each request, and comparing them is cheaper than decoding and
+ * hashing them again.
+ */
 const knownTexts = new Array<string>(1024).fill('');
 const maxKnownLength = 64;
 
@@ -32,7 +35,7 @@ export class Reader {
   readonly buffer: Buffer;
   position: number;
   end: number;
-  /** Limits what the bytes decode to. Undefined if they do not come from a client. */
+  /** Enforces the limits on the decoded content. Undefined if the bytes do not come from a client. */
   readonly meter: InputMeter | undefined;
 
   constructor(buffer: Buffer, position = 0, end = buffer.length, meter?: InputMeter) {

@@ -1,7 +1,7 @@
 import type { Reader } from './reader.ts';
 import type { Writer } from './writer.ts';
 
-/** Number of structs that are decoded or encoded before the function for them is specialized. Most messages are too rare for that. */
+/** Number of structs to decode or encode before their function is specialized. Most messages are too rare to reach this number. */
 const usesBeforeSpecialization = 1_000;
 
 type FieldDecoder = (reader: Reader) => unknown;

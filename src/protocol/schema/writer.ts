@@ -14,8 +14,8 @@ const maxFastStringLength = 40;
 
 /**
  * Writes consecutive values of Kafka's basic types. The result is a list of buffers to send in order, because large byte fields are not
- * copied. Throws a RangeError for a number that does not fit its type, and INVALID_REQUEST for a string that is too long, because it comes
- * from a client.
+ * copied. Throws a RangeError for a number that does not fit its type. Throws INVALID_REQUEST for a string that is too long, because such a
+ * string comes from a client.
  */
 export class Writer {
   /** Whether an error code other than NONE was written. */
@@ -211,8 +211,8 @@ export class Writer {
   }
 
   /**
-   * Reserves `length` bytes, and returns the position of the first reserved byte. Call this method before you access `#chunk`,
-   * because it may replace it.
+   * Reserves `length` bytes, and returns the position of the first reserved byte. Call this method before you access `#chunk`, because the
+   * method may replace the chunk.
    */
   #take(length: number): number {
     this.#reserve(length);

@@ -115,10 +115,10 @@ function endsEarly(length: number, rest: number): Mismatch {
 }
 
 export class ByteWriter {
-  /** Bytes written. A smaller value discards the rest. */
+  /** Number of bytes written. Set a smaller value to discard the last bytes. */
   length = 0;
   #bytes = Buffer.allocUnsafe(256);
-  /** Includes discarded bytes. Defaults can make a payload far larger than its JSON. */
+  /** Number of bytes written, including discarded bytes. Defaults can make a payload far larger than its JSON. */
   #totalBytes = 0;
 
   writeByte(byte: number): void {

@@ -21,7 +21,7 @@ import {
 /** Returns the reasons why `reader` cannot read all data of `writer`. */
 export function* findIncompatibilities(reader: AvroType, writer: AvroType, readerIsNew: boolean): Steps<Incompatibility[]> {
   const checker = new Checker(readerIsNew);
-  // A chain of named types can be far longer than the call stack allows, so the open comparisons are on a stack of their own.
+  // Keep the open comparisons on an explicit stack, because a chain of named types can be far longer than the call stack allows.
   const open = [checker.compare({ reader, writer, path: undefined })];
   let problems = compatible;
   for (let nextPause = 0; open.length > 0; ) {
@@ -61,17 +61,17 @@ interface Pair<Type = AvroType> {
 interface Problem {
   readonly rule: string;
   readonly path: Path;
-  /** Builds the texts. Most problems of a union's branches are never shown. */
+  /** Builds the texts on demand, because most problems of a union's branches are never shown. */
   explain(): readonly [problem: string, fix: string];
 }
 
 type Problems = readonly Problem[];
-/** Yields each pair that it depends on, and gets the problems of that pair back. */
+/** A comparison of two types. It yields each pair of types that it depends on, and receives the problems of that pair. */
 type Comparison = Generator<Pair, Problems, Problems>;
 
 const compatible: Problems = [];
 
-/** The other kinds that a kind can read. */
+/** Avro's type promotions: for each reader kind, the other writer kinds that it can read. */
 const promotions: Partial<Record<AvroType['kind'], readonly AvroType['kind'][]>> = {
   long: ['int'],
   float: ['int', 'long'],
@@ -85,7 +85,10 @@ class Checker {
   readonly #readerIsNew: boolean;
   /** By reader, then by writer. */
   readonly #results = new Map<NamedType, Map<NamedType, Problems>>();
-  /** `byName` has the named branches under their names and aliases, without namespaces. So large unions do not take quadratic time. */
+  /**
+   * Index of a union's branches, so that large unions do not take quadratic time. `byName` lists the named branches under their names and
+   * aliases, without namespaces.
+   */
   readonly #branchesOf = perType(({ branches }: UnionType) => {
     const byName = new Map<string, NamedType[]>();
     for (const branch of branches.filter(isNamed)) {
@@ -119,14 +122,17 @@ class Checker {
     const results = getOrInsert(this.#results, reader, () => new Map());
     let problems = results.get(writer);
     if (problems !== undefined) return problems;
-    // Inside itself, a recursive pair counts as compatible.
+    // While a pair is being compared, a recursive use of the same pair counts as compatible.
     results.set(writer, compatible);
     problems = yield* this.#compareNamed({ reader, writer, path: path ?? { name: this.#newAndOld(reader, writer)[0].name, parent: path } });
     results.set(writer, problems);
     return problems;
   }
 
-  /** Reports the problems of the branch with the writer's name, if there is one. They say more than Avro's MISSING_UNION_BRANCH. */
+  /**
+   * Finds a union branch that can read the writer. If that fails, reports the problems of the branch with the writer's name, if any. These
+   * problems say more than Avro's MISSING_UNION_BRANCH.
+   */
   *#findBranch(reader: UnionType, writer: AvroType, path: Path): Comparison {
     const { unnamed, byName } = this.#branchesOf(reader);
     const candidates = isNamed(writer) ? (byName.get(writer.name) ?? []) : unnamed;

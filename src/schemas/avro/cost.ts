@@ -2,7 +2,7 @@ import type { Steps } from '#platform';
 import { schemaLimits } from '../model/limits.ts';
 import { type AvroType, describeType } from './types.ts';
 
-/** The values that a type has at least, and their bytes. Unions, arrays and maps count without their content. */
+/** The minimum number of values and bytes of a type. Unions, arrays and maps count without their content. */
 interface Size {
   readonly values: number;
   readonly bytes: number;
@@ -35,7 +35,7 @@ export function* explainCost(root: AvroType): Steps<string | undefined> {
     if (type.kind === 'record') for (const field of type.fields) types.add(field.type);
     for (const member of type.kind === 'union' ? type.branches : 'items' in type ? [type.items] : []) {
       const { values, bytes } = sizeOf(member, 0);
-      // A branch has an index, and an entry of a map has a key.
+      // Add one byte for the index of a union branch, or for the key of a map entry.
       if (values > schemaLimits.workPerByte * (bytes + (type.kind === 'array' ? 0 : 1)))
         return `${describeType(type)} can have many values in few bytes`;
       types.add(member);

@@ -17,7 +17,7 @@ export function decode(type: AvroType, payload: Buffer): string {
 /** The JSON before the value of each field. */
 const keysOf = perType(({ fields }: RecordType) => fields.map(({ name }, index) => `${index > 0 ? ',' : ''}${JSON.stringify(name)}:`));
 
-/** The extra work for a date or decimal, in values. Formatting one is slow, and it can be a single byte. */
+/** The extra work for a date or decimal, in values. Such a value is slow to format, and may take only one byte in the payload. */
 const logicalWork = 4;
 
 class Decoder {

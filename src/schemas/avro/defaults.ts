@@ -5,11 +5,11 @@ import { Pacer } from './pacer.ts';
 import { type AvroType, fitsInteger } from './types.ts';
 
 /**
- * Checks the defaults of one schema with the rules of Apache Avro 1.12. A union's default can be of any branch. Any string will do for an
- * enum or a fixed type.
+ * Checks the defaults of one schema with the rules of Apache Avro 1.12. The default of a union may match any branch. Any string is a valid
+ * default for an enum or a fixed type.
  */
 export class DefaultChecker {
-  /** Nested unions of records can take exponential time. Once a limit is exceeded, no default is valid. */
+  /** Whether a limit was exceeded, because nested unions of records can take exponential time. Once this is true, no default is valid. */
   isOverLimit = false;
   #work = 0;
   readonly #pacer = new Pacer();
@@ -41,7 +41,7 @@ export class DefaultChecker {
         if (this.#pacer.isDue(type.fields.length >> 3)) yield;
         for (const field of type.fields) {
           const member = node.members.get(field.name);
-          // The default of that field has its own check.
+          // A missing field only needs a default. That default is checked separately.
           if (member === undefined ? field.default === undefined : !(yield* this.isValid(field.type, member, depth + 1))) return false;
         }
         return true;

@@ -53,7 +53,9 @@ class Encoder {
   /** Whether the JSON is a default in a schema. There, bytes are characters, logical types are plain, and unions are always bare. */
   readonly #readsDefaults: boolean;
   #defaults: Encoder | undefined;
-  /** The branch that each default has matched. Each row of a list can need the same default, and a failed attempt is slow. */
+  /**
+   * Cache of the union branch that each default has matched. Every row of a list can need the same default, and a failed attempt is slow.
+   */
   #defaultBranches: Map<UnionType, Map<JsonNode, number>> | undefined;
 
   constructor(writer: ByteWriter, budget: PayloadWork, readsDefaults: boolean) {
@@ -155,7 +157,7 @@ class Encoder {
   }
 
   #record(type: RecordType, { members }: JsonObject, depth: number): void {
-    // Unknown fields come first, because a misspelled name also makes a field missing.
+    // Report unknown fields first, because a misspelled name also makes a field missing.
     const known = fieldsByName(type);
     this.#budget.spend((members.size >> 3) + (this.#readsDefaults ? freeRecordWork : 0));
     for (const name of members.keys()) {
@@ -200,7 +202,7 @@ class Encoder {
     this.#writer.writeInt(0);
   }
 
-  /** @param chosen the branch that a bare value means */
+  /** @param chosen the branch to use for a bare value */
   union(type: UnionType, node: JsonNode, depth: number, chosen: number | undefined): void {
     if (this.#readsDefaults) {
       this.#unionDefault(type, node, depth);
@@ -240,7 +242,7 @@ class Encoder {
       const hint = () => (node.members.size === 1 ? didYouMean([...node.members.keys()][0]!, byName.keys()) : '');
       throw new Mismatch(() => askForWrapper(type, candidates) + hint());
     }
-    // Without a candidate, the value can be in another accepted form, such as a long in quotes.
+    // If there is no candidate, try all branches. The value may be in another accepted form, such as a long in quotes.
     const start = this.#writer.length;
     const fitting = (candidates.length > 0 ? candidates : [...type.branches.keys()]).filter((index) => {
       const fits = this.#fits(type, index, node, depth);
@@ -248,7 +250,7 @@ class Encoder {
       return fits;
     });
     if (fitting.length === 0) throw new Mismatch(() => expectedButFound(describeType(type), node));
-    // An integer keeps its value in any integer type, so the first one will do.
+    // An integer has the same value in every integer type, so use the first integer branch.
     const isInteger = (index: number) => ['int', 'long'].includes(type.branches[index]!.kind);
     const integers = candidates.length > 0 && node.type === 'number' ? fitting.filter(isInteger) : [];
     if (fitting.length > 1 && integers.length === 0) throw new Mismatch(() => askForWrapper(type, fitting));

@@ -32,7 +32,7 @@ class ExampleBuilder {
   /** @param label the name of the field */
   value(type: AvroType, label: string, depth: number): string | undefined {
     this.#values++;
-    // The cost keeps the example short enough for `encode`, and its length below the limit.
+    // Charge enough work to keep the example short enough for `encode`, and below the length limit.
     this.#budget.spend(10 + label.length + (type.kind === 'fixed' ? type.size : 0));
     switch (type.kind) {
       case 'null':

@@ -40,7 +40,7 @@ test.each<[string, unknown, Buffer, string]>([
   expect(() => avro(schema).decode(payload)).toThrow(message);
 });
 
-test('validation does not visit values without bytes, so tiny payloads are cheap', () => {
+test('validation skips values that take no bytes, so tiny payloads are cheap', () => {
   const schema = avro(record('R', { nulls: array('null'), empty: doubling(17, 'null') }));
   const payload = Buffer.concat([long(500_000), hex('00')]);
 
@@ -92,7 +92,7 @@ test('unions cannot make the check of a default, or encoding, take exponential t
   expect(() => avro(wrapped).encode(JSON.stringify(value))).toThrow('steps');
 });
 
-test('a schema of the greatest depth works, and a deeper one is refused', () => {
+test('a schema at the maximum depth works, and a deeper schema is refused', () => {
   const deep = (levels: number) => nest(levels, 'int', (inner, level) => record(`R${level}`, { a: ['null', inner] }));
   const schema = avro(deep(schemaLimits.maxDepth));
   const payload = Buffer.alloc(schemaLimits.maxDepth + 1, 2);
@@ -114,7 +114,7 @@ test('a chain of 5,000 named types does not overflow the stack', () => {
   expect(() => reader.example()).toThrow(PayloadError);
 });
 
-test('a comparison of very many pairs ends, and pauses often', () => {
+test('a comparison of very many pairs of types pauses often, and ends with COMPARISON_TOO_COMPLEX', () => {
   const events = (leaf: string) => avro(times(1200, (index) => record(`n${index}.Event`, { a: leaf })));
   const steps = events('int').findIncompatibilities(events('string'), backward);
 
@@ -126,7 +126,7 @@ test('a comparison of very many pairs ends, and pauses often', () => {
   expect(pauses).toBeGreaterThan(500);
 });
 
-test('damaged schemas, payloads and JSON give only our errors, and accepted payloads round-trip', () => {
+test('damaged schemas, payloads and JSON cause only the errors of the registry, and accepted payloads round-trip', () => {
   const random = new SeededRandom(process.env['SEED'] ?? 1);
   const pick = <Item>(items: readonly Item[]) => items[random.below(items.length)]!;
   const original = record('shop.Order', {
@@ -194,7 +194,7 @@ test('damaged schemas, payloads and JSON give only our errors, and accepted payl
   expect(accepted).toBeGreaterThan(50);
 });
 
-test('the limit for values grows with the payload, but not without end, because compression makes it cheap to send', () => {
+test('the limit for values grows with the payload size up to a cap, because compression makes large payloads cheap to send', () => {
   const schema = avro(array(array('null')));
   const validate = (nulls: number, emptyArrays: number) => () => {
     const payload = Buffer.concat([long(1 + emptyArrays), long(nulls), Buffer.alloc(emptyArrays + 2)]);
@@ -214,7 +214,7 @@ test.each([
   expect(finishSteps(avro(schema).explainCost!())).toEqual(message && expect.stringContaining(message));
 });
 
-test('sparse rows are encoded, even if their defaults are not of the first branch', () => {
+test('sparse rows are encoded, even if their defaults do not match the first branch of the union', () => {
   const fields = Array.from({ length: 40 }, (_, index) => ({ name: `f${index}`, type: ['int', 'null'], default: null }));
   const schema = avro({ type: 'array', items: { type: 'record', name: 'Row', fields } });
 

@@ -82,7 +82,7 @@ class ParsedAvro implements ParsedSchema {
     return createExample(this.#root, this.#branchNamed(recordName));
   }
 
-  /** Returns the index of a branch, if the schema is a union. */
+  /** Returns the index of the branch with this name, if the schema is a union. */
   #branchNamed(name: string | undefined): number | undefined {
     if (name === undefined) return undefined;
     if (!this.recordNames.includes(name))

@@ -35,12 +35,12 @@ export function logicalNameOf(attributes: Attributes): string | undefined {
   return node?.type === 'string' ? node.value : undefined;
 }
 
-/** Returns the date or time type that the attributes of an `int` or `long` name. */
+/** Returns the date or time type that is named in the attributes of an `int` or `long`. */
 export function findIntegerType(kind: 'int' | 'long', attributes: Attributes): LogicalType<bigint> | undefined {
   return timeTypes.get(`${kind} ${logicalNameOf(attributes)}`);
 }
 
-/** Returns the logical type that the attributes of a `bytes` or `fixed` name. @param size undefined for `bytes` */
+/** Returns the logical type that is named in the attributes of a `bytes` or `fixed`. @param size undefined for `bytes` */
 export function findBytesType(attributes: Attributes, size: number | undefined): LogicalType<Buffer> | undefined {
   const name = logicalNameOf(attributes);
   if (name === 'big-decimal' && size === undefined) return bigDecimal;
@@ -56,7 +56,10 @@ export function findBytesType(attributes: Attributes, size: number | undefined):
   return isValid && (size ?? 0) <= maxDecimalBytes ? decimal(precision, scale, size) : undefined;
 }
 
-/** A date or time. Its number is accepted too. A short number in quotes is not, because "20260115" or "0830" means something else. */
+/**
+ * Creates a date or time type, which also accepts its plain number. A short number in quotes is rejected, because "20260115" or "0830"
+ * means something else.
+ */
 function timeType(
   valueType: ValueType,
   description: string,

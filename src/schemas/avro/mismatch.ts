@@ -33,7 +33,10 @@ export class Mismatch {
   }
 }
 
-/** Additional work for a record that needs no input: a default, or one without bytes. A small schema can nest millions of them. */
+/**
+ * Additional work for a record that needs no input: a default, or a record that takes no bytes. A small schema can nest millions of such
+ * records.
+ */
 export const freeRecordWork = 6;
 
 /** Returns the depth of the values in a record, array or map. */

@@ -1,4 +1,7 @@
-/** Tells recursive steps when to yield. A yield passes through every open generator, so one for each item would be slow in a deep schema. */
+/**
+ * Tells recursive steps when to yield. A yield passes through every open generator, so yielding for each item would be slow in a deep
+ * schema.
+ */
 export class Pacer {
   #work = 0;
 

@@ -53,7 +53,7 @@ export function* parseTypes({ schema, references }: SchemaText, isRegistered: bo
   return { root: yield* new Parser(schema, definitions, isRegistered).parse(), referenced };
 }
 
-/** A namespace is a part of each full name in it, so its length multiplies the memory of a schema. */
+/** Maximum length of a name. A namespace is repeated in each of its full names, so its length multiplies the memory of a schema. */
 const maxNameLength = 1000;
 /** Java clients cannot parse deeper JSON. */
 const maxJsonDepth = 1000;
@@ -73,10 +73,10 @@ function createPrimitive(kind: (typeof primitiveKinds)[number], properties: Prop
 
 const primitives = new Map<string, AvroType>(primitiveKinds.map((kind) => [kind, createPrimitive(kind, undefined)]));
 
-/** Parses one text. A `namespace` parameter is that of the enclosing record. */
+/** Parses one schema text. Each `namespace` parameter is the namespace of the enclosing record. */
 class Parser {
   readonly #text: string;
-  /** By full name. It includes the types of referenced schemas. */
+  /** The named types by full name, including the types of referenced schemas. */
   readonly #definitions: Map<string, NamedType>;
   /** Tolerates invalid names and defaults, which older versions of Avro accept. */
   readonly #isLenient: boolean;
@@ -137,7 +137,7 @@ class Parser {
     const primitive = primitives.get(use.value);
     if (primitive !== undefined) return primitive;
     const { fullName } = splitName(use.value, namespace);
-    // Since Avro 1.12, a name in a namespace can mean a type without one only after the end of its definition.
+    // Since Avro 1.12, a name inside a namespace can refer to a type without a namespace only after the definition of that type has ended.
     const withoutNamespace = this.#openRecords.has(use.value) && !this.#isLenient ? undefined : this.#definitions.get(use.value);
     const known = this.#definitions.get(fullName) ?? withoutNamespace ?? this.#undefinedNames.get(fullName)?.type;
     if (known !== undefined) return known;
@@ -146,7 +146,7 @@ class Parser {
     return type;
   }
 
-  /** Returns the type that the name means. That is another object if the name was already used or defined. */
+  /** Defines a named type, and returns the object for its name. That object differs from `type` if the name was already used or defined. */
   #define(type: NamedType, node: JsonObject): NamedType {
     const { fullName } = type;
     const first = this.#definitions.get(fullName);
@@ -246,7 +246,7 @@ class Parser {
     for (const node of nodes) {
       if (node.type === 'array') throw this.#error('a union cannot contain a union; list all types in one array', node);
       const branch = yield* this.#type(node, namespace, depth);
-      // A type that is not yet defined has no kind, but each name has only one object.
+      // Identify named types by their object, which is unique for each name. A type that is not yet defined has no kind.
       const key = branch.kind === undefined || isNamed(branch) ? branch : branch.kind;
       if (seen.has(key)) throw this.#error(`the union already contains ${nameOf(branch) ?? describeJson(node)}`, node);
       seen.add(key);
@@ -256,7 +256,7 @@ class Parser {
     return { kind: 'union', branches };
   }
 
-  /** A type named `array` or `map` has the same name in a union as an array or map. */
+  /** Checks for name collisions in a union: a type named `array` or `map` has the same branch name as a real array or map. */
   *#checkBranchNames(branches: readonly AvroType[], nodes: readonly JsonNode[]): Steps<void> {
     for (const name of ['array', 'map']) {
       const [, second] = nodes.filter((_, index) => nameOf(branches[index]!) === name);
@@ -335,10 +335,10 @@ class Parser {
   }
 }
 
-/** Keeps many redefinitions of one large type from taking quadratic time. */
+/** Cache of printed definitions, so that many redefinitions of one large type do not take quadratic time. */
 const definitionTexts = new WeakMap<NamedType, string>();
 
-/** Avro ignores such an attribute if it is not a string. */
+/** Reads an optional string attribute. Avro ignores such an attribute if it is not a string. */
 function optionalText({ members }: JsonObject, key: string): string | undefined {
   const node = members.get(key);
   return node?.type === 'string' ? node.value : undefined;

@@ -137,7 +137,7 @@ describe('compatibility', () => {
     ['logical types', { type: 'int', logicalType: 'date' }, 'int'],
     ['fields with defaults', record('R', { a: field('int', { default: 0 }) }), record('R', {})],
     ['symbols of enums with defaults', enumOf('E', ['A'], { default: 'A' }), enumOf('E', ['B'], { default: 'B' })],
-  ])('%s may differ in both directions', (_, first, second) => {
+  ])('schemas that differ in %s are compatible in both directions', (_, first, second) => {
     expect([...compare(first, second), ...compare(second, first)]).toEqual([]);
   });
 
@@ -169,7 +169,7 @@ describe('compatibility', () => {
     ]);
   });
 
-  test('if the writer is the new schema, the fix is about the writer', () => {
+  test('if the writer is the new schema, the suggested fix changes the writer', () => {
     expect(compare(record('R', { a: 'int' }), record('R', {}), false)).toMatchObject([
       {
         problem: 'The new schema removes the field a, which has no default in the old schema.',

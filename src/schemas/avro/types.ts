@@ -53,7 +53,7 @@ export interface Name {
 export interface Definition extends Name {
   readonly properties: Properties;
   readonly doc: string | undefined;
-  /** An alias in the type's own namespace has no dot. One in the null namespace starts with a dot. */
+  /** An alias in the type's own namespace has no dot. An alias in the null namespace starts with a dot. */
   readonly aliases: readonly string[];
 }
 
@@ -97,7 +97,7 @@ export function nameOf(type: AvroType): string {
   return isNamed(type) ? type.fullName : type.kind;
 }
 
-/** A dotted name has its own namespace. Any other name is in `namespace`. */
+/** Splits a name into namespace and short name. A dotted name contains its own namespace. Any other name is in `namespace`. */
 export function splitName(text: string, namespace: string): Name {
   const dot = text.lastIndexOf('.');
   const name = text.slice(dot + 1);
@@ -118,7 +118,7 @@ export function listSome<Item>(items: readonly Item[], format: (item: Item) => s
   return items.slice(0, shown).map(format).join(', ') + (items.length > shown ? ` and ${items.length - shown} more` : '');
 }
 
-/** Caches a table that is derived from a type. So a schema that is only stored or compared does not take memory for the codecs. */
+/** Derives a table from a type on first use, and caches it. So a schema that is only stored or compared needs no memory for the codecs. */
 export function perType<Type extends AvroType, Table>(create: (type: Type) => Table): (type: Type) => Table {
   const tables = new WeakMap<Type, Table>();
   return (type) => {

@@ -6,9 +6,9 @@ import { type AvroType, isNamed, nameOf, perType, type UnionType } from './types
 export interface UnionForm {
   /** The index of each branch by its full name, and by its short name if no other branch has that name. */
   readonly byName: ReadonlyMap<string, number>;
-  /** The indexes of the branches that a bare value of each JSON type can mean. */
+  /** For each JSON type, the indexes of the branches that a bare value can belong to. */
   readonly byJsonType: Readonly<Record<JsonNode['type'], readonly number[]>>;
-  /** The index of the only branch besides null, if there is only one. Any bare value but null means this branch. */
+  /** The index of the only non-null branch, if there is exactly one. Every bare value except null belongs to this branch. */
   readonly onlyValue: number | undefined;
 }
 
@@ -28,7 +28,7 @@ export const formOf = perType(({ branches }: UnionType): UnionForm => {
   return { byName, byJsonType, onlyValue: hasOneValue ? branches.findIndex(({ kind }) => kind !== 'null') : undefined };
 });
 
-/** The usual JSON type of a type's values. NaN and dates after the year 9999 have another one. */
+/** The usual JSON type of a type's values. NaN and dates after the year 9999 have a different JSON type. */
 function jsonTypeOf(type: AvroType): JsonNode['type'] {
   switch (type.kind) {
     case 'null':

@@ -104,7 +104,7 @@ function skipMap(values: AvroType, reader: ByteReader, budget: PayloadWork, dept
 interface Layout {
   /** The fields that have bytes. */
   readonly storedFields: readonly Field[];
-  /** One for each stored field, plus all values in the other fields. */
+  /** Number of values: one for each stored field, plus all values in the other fields. */
   readonly values: number;
 }
 
@@ -113,7 +113,7 @@ const layouts = new WeakMap<RecordType, Layout>();
 function layoutOf(type: RecordType, depth: number): Layout {
   const known = layouts.get(type);
   if (known !== undefined) return known;
-  // If the record contains itself or is too deep, all fields are visited, until the depth limit ends that.
+  // If the record contains itself or is too deep, visit all fields. The depth limit then ends the recursion.
   const unknown = { storedFields: type.fields, values: type.fields.length };
   if (depth >= schemaLimits.maxDepth) return unknown;
   layouts.set(type, unknown);
@@ -124,7 +124,7 @@ function layoutOf(type: RecordType, depth: number): Layout {
   return layout;
 }
 
-/** Counts the values in a type that has no bytes, including itself. Returns 0 for a type with bytes. */
+/** Counts the values in a type that takes no bytes, including the type itself. Returns 0 for a type that takes bytes. */
 function countEmptyValues(type: AvroType, depth: number): number {
   if (type.kind !== 'record') return type.kind === 'null' || (type.kind === 'fixed' && type.size === 0) ? 1 : 0;
   const { storedFields, values } = layoutOf(type, depth);

@@ -87,7 +87,7 @@ test('an old entry is read again in the background, so a deletion is noticed', a
   await expect.poll(() => codecs.cached(1, '.')).toBeUndefined();
 });
 
-test('the latest version is current for rare callers, and read once a second for frequent ones', async () => {
+test('the latest version is read on every call if calls are rare, and once per second if they are frequent', async () => {
   const { codecs, state, clock } = createCodecs();
   await codecs.findVersion('a-value', 'latest');
   state.schemas.push('"long"');
@@ -101,7 +101,7 @@ test('the latest version is current for rare callers, and read once a second for
   expect((await codecs.findVersion('a-value', 'latest'))?.version).toBe(3);
 });
 
-test('while the registry is down, previous answers remain, and new questions fail with one read', async () => {
+test('while the registry is down, cached answers remain, and repeated lookups of an uncached id share one failed read', async () => {
   const { codecs, state } = createCodecs();
   await codecs.findVersion('a-value', 'latest');
   state.isDown = true;

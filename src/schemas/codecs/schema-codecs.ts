@@ -9,12 +9,12 @@ import type { SchemaId } from '../model/wire.ts';
 
 /** Age at which a schema is read again in the background, to notice a deletion through another broker. */
 const refreshAfterMs = 5_000;
-/** Age at which callers wait for that read, unless the registry has failed. Only a schema that was not used for a while gets this old. */
+/** Age at which callers wait for the refresh, unless the registry has failed. Only a schema that was not used for a while gets this old. */
 const maxAgeMs = 10_000;
-/** An answer that can change, such as "not found" or the latest version, is read again this often, after a burst. */
+/** Rate limit for rereading an answer that can change, such as "not found" or the latest version. It applies after an initial burst. */
 const readsPerSecond = 1;
 const burstSeconds = 20;
-/** After a failed read, callers get the previous answer, or the error, for this time. */
+/** How long callers get the previous answer, or the error, after a failed read. */
 const failureTtlMs = 2_000;
 /** How long a caller waits for a slow registry if there is a previous answer. */
 const maxRereadWaitMs = 500;
@@ -32,11 +32,11 @@ export interface Codec {
   readonly schema: ParsedSchema;
   /** The subjects that have the schema, in one context. */
   readonly subjects: ReadonlySet<string>;
-  /** The same, including those in which it is soft-deleted. */
+  /** Like `subjects`, but including the subjects in which the schema is soft-deleted. */
   readonly allSubjects: ReadonlySet<string>;
 }
 
-/** The schema of a version. Its subjects are only the one that was asked for, or that of its alias. */
+/** The schema of a version. `subjects` contains only the requested subject, or the target of its alias. */
 export interface VersionCodec extends Codec {
   readonly id: number;
   readonly version: number;
@@ -51,7 +51,7 @@ export interface SchemaCodecsOptions {
   readonly parse?: SchemaParser;
 }
 
-/** The last answer of the registry to one question. */
+/** The last answer of the registry to one lookup. */
 interface Entry {
   readonly key: string;
   readonly reads: SingleFlight;
@@ -62,7 +62,7 @@ interface Entry {
   codec: Codec | undefined;
   /** Monotonic time at which the read of `codec` started; undefined before the first answer. */
   readAt: number | undefined;
-  /** Number of invalidations before that read. */
+  /** Number of invalidations before the read of `codec`. */
   generation: number;
   failure: { readonly error: unknown; readonly until: number } | undefined;
   bytes: number;
@@ -73,10 +73,10 @@ interface Entry {
 type Read = (previous: Codec | undefined) => Promise<Codec | undefined>;
 
 /**
- * The cache of parsed schemas, by id, GUID or version. It is bounded by memory, and reads each schema only once at a time. While the
- * registry is down, it keeps giving its previous answers.
- *
- * An id is looked up only in the context of its topic. A search would give it another meaning as soon as another context has it too.
+ * The cache of parsed schemas, by id, GUID or version. Its memory is bounded, and at most one read per schema runs at a time. While the
+ * registry is down, the cache keeps returning its previous answers.
+ * An id is looked up only in the context of its topic. If other contexts were searched, the id could change its meaning as soon as another
+ * context has the same id.
  */
 export class SchemaCodecs {
   readonly #options: SchemaCodecsOptions;
@@ -89,7 +89,7 @@ export class SchemaCodecs {
     if ('onInvalidation' in options.registry) options.registry.onInvalidation(() => this.invalidate());
   }
 
-  /** Returns the schema of an id without waiting. Undefined only means that the cache does not have it: call {@link load} then. */
+  /** Returns the schema of an id without waiting. Undefined only means a cache miss; call {@link load} then. */
   cached(id: SchemaId, context: string): Codec | undefined {
     const entry = this.#entries.get(`id ${id} ${context}`);
     if (entry?.codec === undefined || entry.generation !== this.#generation) return undefined;
@@ -101,7 +101,10 @@ export class SchemaCodecs {
     return entry.codec;
   }
 
-  /** {@link find} for a schema that the cache has, however old. Returns undefined at once for other ids. @throws RegistryError */
+  /**
+   * Like {@link find}, but only for a schema that is in the cache, however old. Returns undefined at once for other ids. @throws
+   * RegistryError
+   */
   refreshed(id: SchemaId, context: string): Codec | undefined | Promise<Codec | undefined> {
     return this.#entries.get(`id ${id} ${context}`)?.codec && this.find(id, context);
   }
@@ -117,7 +120,10 @@ export class SchemaCodecs {
     return entry.codec;
   }
 
-  /** {@link cached}, or else {@link load}. If callers ask often for a missing id, the answer may be a second old. @throws RegistryError */
+  /**
+   * Finds the schema of an id with {@link cached}, or else with {@link load}. If callers often ask for a missing id, the answer may be a
+   * second old. @throws RegistryError
+   */
   find(id: SchemaId, context: string): Codec | undefined | Promise<Codec | undefined> {
     return this.cached(id, context) ?? this.#readUnlessFrequent(this.#entryOfId(id, context));
   }
@@ -232,7 +238,8 @@ export class SchemaCodecs {
 
   async #readId(id: SchemaId, context: string, previous: Codec | undefined): Promise<Codec | undefined> {
     const { registry } = this.#options;
-    // Other registries may not know contexts. They search an id that the default context lacks, so its subjects must confirm the context.
+    // Other registries may not support contexts. They also search other contexts for an id that the default context lacks, so the subjects
+    // of the id must confirm its context.
     const subject = context === defaultContext && !('onInvalidation' in registry) ? undefined : `:${context}:`;
     const content = await registry.getSchema(id, { subject }).catch(ignoreNotFound);
     if (content === undefined) return undefined;

@@ -85,7 +85,7 @@ test('only base64 is read as bytes', () => {
   expect(read).toEqual(['ffef', 'ffef', '', undefined, undefined, undefined, undefined]);
 });
 
-test('messages name paths and similar names', () => {
+test('error messages contain the path of a value, and suggest a similar name', () => {
   expect(json.formatPath(['items', 2, 'a b', 'price'])).toBe('items[2]["a b"].price');
   expect(json.didYouMean('pricee', ['id', 'price'])).toBe('; did you mean "price"?');
 });

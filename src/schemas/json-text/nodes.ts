@@ -3,7 +3,7 @@ import { finishSteps, type Steps } from '#platform/steps.ts';
 /** A parsed JSON value. `at` is the index of its first character in the text. */
 export type JsonNode = JsonObject | JsonArray | JsonString | JsonNumber | JsonBoolean | JsonNull;
 
-/** Members are in the order of the text. A repeated key has its first position and its last value. */
+/** A JSON object. Members are in the order of the text. A repeated key keeps its first position and its last value. */
 export interface JsonObject {
   readonly type: 'object';
   readonly at: number;

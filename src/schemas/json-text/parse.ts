@@ -7,7 +7,9 @@ import { type JsonNode, quote } from './nodes.ts';
 export interface JsonOptions {
   /** Whether line and block comments count as white space, as in Avro's parser. */
   readonly allowsComments?: boolean | undefined;
-  /** Levels of objects and arrays. The default is three for each level of `schemaLimits.maxDepth`, as an Avro record needs. */
+  /**
+   * Maximum nesting of objects and arrays. Default: three times `schemaLimits.maxDepth`, because an Avro record takes three JSON levels.
+   */
   readonly maxDepth?: number | undefined;
 }
 
@@ -24,7 +26,10 @@ export function parsePayloadJson(text: string, options: JsonOptions = {}): JsonN
 
 type OpenNode = { type: 'object'; at: number; members: Map<string, JsonNode> } | { type: 'array'; at: number; items: JsonNode[] };
 
-/** An object takes the time and memory of several other values. It also takes three characters, so a text of 1 MB stays within the limit. */
+/**
+ * Number of values that an object counts as, because it takes more time and memory than other values. An object also takes three
+ * characters, so a text of 1 MB stays within the limit.
+ */
 const valuesPerObject = 3;
 
 const space = /[ \n\r\t]*/y;
@@ -32,7 +37,7 @@ const restOfLine = /[^\n\r]*/y;
 const number = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 const plainCharacters = /[^"\\\0-\x1f]*/y;
 
-/** Has its own stack, so that the depth of the text does not affect the call stack. */
+/** A JSON parser with an explicit stack, so that deeply nested text cannot overflow the call stack. */
 class JsonParser {
   readonly #text: string;
   readonly #options: JsonOptions;
@@ -83,7 +88,7 @@ class JsonParser {
     return true;
   }
 
-  /** Reads a value, but only the opening bracket of an object or array. */
+  /** Reads a value. For an object or array, reads only the opening bracket. */
   #startValue(): JsonNode {
     const first = this.#peek();
     const text = this.#text;

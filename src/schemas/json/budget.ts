@@ -25,7 +25,7 @@ export class Budget extends PayloadWork {
     if (pattern === undefined) {
       pattern = compilePattern(source);
       this.#patterns.set(source, pattern);
-      // Also if the pattern was in the cache, so that all brokers accept the same records.
+      // Charge the compilation even if the pattern was cached, so that all brokers accept the same records.
       this.count(pattern.compilationCost);
     }
     this.spend(4 + (text.length + 1) * pattern.costPerCharacter);
@@ -54,7 +54,10 @@ export class Budget extends PayloadWork {
     return idKey(key);
   }
 
-  /** Like {@link keyOf}, but valid only with this budget. It reads a large value once, however many arrays around it need a key. */
+  /**
+   * Like {@link keyOf}, but the key is valid only with this budget. Reads a large value only once, even if many enclosing arrays need a
+   * key.
+   */
   shortKeyOf(node: JsonNode): string {
     const known = this.#numbered?.nodes.get(node);
     if (known !== undefined) return known;

@@ -116,7 +116,7 @@ test.each([true, false])('the message about an open object names both fixes (rea
   expect(found!.fix).toMatch(/compatibilityPolicy to LENIENT.*"additionalProperties": false/);
 });
 
-test('the fix is about the new schema in both directions', () => {
+test('the suggested fix changes the new schema, whether it is the reader or the writer', () => {
   const [reader, writer] = [parse({ maxLength: 5 }), parse({ maxLength: 9 })];
 
   expect(compare(reader, writer)).toMatchObject([
@@ -131,7 +131,7 @@ test('a change in a reference is found', () => {
   expect(compare(withAddress(string), withAddress(integer))).toMatchObject([{ rule: 'TYPE_CHANGED', field: 'address.zip' }]);
 });
 
-test('a result that assumed a compatible recursion is not reused after the recursion has failed', () => {
+test('a cached result that assumed a recursive pair to be compatible is not reused after that pair has failed', () => {
   const [a, b] = [{ $ref: '#/definitions/a' }, { $ref: '#/definitions/b' }];
   const schemaWith = (value: object, first: object) => open({ first, b }, { definitions: { a: open({ b, value }), b: open({ a }) } });
 

@@ -20,8 +20,8 @@ import { toPayloadError, Validator } from './validator.ts';
 import { typeOf } from './values.ts';
 
 /**
- * Finds the reasons why `reader` can reject a value that `writer` accepts. The check compares keywords, so it can also object to two
- * schemas that say the same in very different ways.
+ * Finds the reasons why `reader` can reject a value that `writer` accepts. The check compares keywords, so it can also report problems for
+ * equivalent schemas that are written very differently.
  */
 export function* findIncompatibilities(reader: Schema, writer: Schema, options: ComparisonOptions): Steps<Incompatibility[]> {
   let found: readonly Problem[];
@@ -44,7 +44,7 @@ interface Pair {
 type Check<Result = readonly Problem[]> = Generator<Pair | undefined, Result, readonly Problem[]>;
 
 const { maxIncompatibilities } = schemaLimits;
-/** A pair of schemas costs about five units. */
+/** Work limit of a comparison. A pair of schemas costs about five units. */
 const maxWork = 2 * schemaLimits.maxComparisonWork;
 const maxOpenPairs = 10_000;
 /** Each split of a union adds a part, so this limits the recursion. */
@@ -61,7 +61,10 @@ class Comparison {
     this.#isLenient = isLenient;
   }
 
-  /** A pair counts as compatible while it is being compared, which ends recursion. If it is not, the results that assumed so are dropped. */
+  /**
+   * Compares two schemas. A pair counts as compatible while it is being compared, which ends recursion. If the pair turns out to be
+   * incompatible, the results that relied on this assumption are dropped.
+   */
   *run(reader: Schema, writer: Schema): Steps<readonly Problem[]> {
     const results = new Map<string, readonly Problem[]>();
     const compatible: string[] = [];
@@ -124,7 +127,7 @@ class Comparison {
     return found;
   }
 
-  /** A writer with few values needs no rules: the reader validates each value. */
+  /** Compares a writer that allows only a few values. This needs no rules, because the reader validates each value. */
   *#compareValues(reader: Schema, writer: Conjunction): Check {
     const found: Problem[] = [];
     for (const value of valuesOf(writer)!.values()) {
@@ -173,7 +176,7 @@ class Comparison {
     const found = yield* this.#findBranch(union, writer, hint);
     if (found.length === 0) return [];
     if (ofBranches !== undefined) return ofBranches;
-    // Each value or type of the writer can have its own branch.
+    // Each value or type of the writer may match a different branch.
     if (valuesOf(writer) !== undefined)
       return yield* this.#compareValues(Object.assign(new Schema(), { logic: { anyOf: union.branches } }), writer);
     const types = Object.values(typeBits).flatMap((bits) => (bits === typeBits.integer ? [] : bits & writer.types || []));
@@ -283,7 +286,7 @@ class Comparison {
   *#compareObjects(reader: Schema, writer: Conjunction): Check {
     const rules = objectRulesOf(reader, this.#budget)!;
     const written = writer.parts.flatMap((part) => objectRulesOf(part, this.#budget) ?? []);
-    // The properties that only the writer declares matter only if the reader has rules for undeclared ones.
+    // Properties that only the writer declares matter only if the reader has rules for undeclared properties.
     const declaring = (rules.additionalProperties ?? rules.patternProperties) ? [rules, ...written] : [rules];
     const found = [
       ...compareCounts('Properties', rules, written),
@@ -316,7 +319,7 @@ class Comparison {
     return under(name, found);
   }
 
-  /** A reader can require a property that the writer may lack, if it has a default. */
+  /** Compares a required property. The reader may require a property that the writer may lack, if the property has a default. */
   #compareRequired(name: string, rules: ObjectRules, written: readonly ObjectRules[]): readonly Problem[] {
     this.#budget.spend(1 + written.length);
     if (written.some(({ required }) => required?.has(name))) return [];
@@ -340,14 +343,14 @@ class Comparison {
     return under('*', [...found, ...additional]);
   }
 
-  /** The schemas that an undeclared property can have, one for each case. Patterns that the reader has too are compared by themselves. */
+  /** The schemas that an undeclared property can have, one for each case. Patterns that the reader also has are compared separately. */
   #undeclaredSchemas(rules: ObjectRules, readerPatterns: ReadonlyMap<string, Schema>, withAllPatterns: boolean): Schema[][] {
     this.#budget.spend(1 + (rules.patternProperties?.size ?? 0));
     const patterns = [...(rules.patternProperties ?? [])].filter(([pattern]) => withAllPatterns || !readerPatterns.has(pattern));
     return [[rules.additionalProperties ?? anything], ...patterns.map(([, schema]) => [schema])];
   }
 
-  /** Each part of the writer limits all its values, so it is enough if the reader accepts all cases of one part. */
+  /** Each part of the writer constrains all values of the writer, so it is enough if the reader accepts all cases of one part. */
   *#acceptsOnePart(reader: Schema, parts: readonly (readonly Schema[][])[]): Check {
     let first: readonly Problem[] | undefined;
     for (const cases of parts.length > 0 ? parts : [[[]]]) {

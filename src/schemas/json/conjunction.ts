@@ -31,12 +31,12 @@ export function conjunctionOf(schemas: readonly Schema[], budget: Budget, base: 
   return { parts: [...parts], unions, types: [...parts].reduce((types, part) => types & part.types, allTypes) };
 }
 
-/** The schemas that the objects of `rules` apply to a property. */
+/** The schemas that `rules` apply to the property with this name. */
 export function schemasOfProperty(rules: readonly ObjectRules[], name: string, budget: Budget): Schema[] {
   return rules.flatMap((own) => budget.declaredSchemas(own, name) ?? own.additionalProperties ?? []);
 }
 
-/** The schemas that the arrays of `rules` apply to an item. */
+/** The schemas that `rules` apply to an array item. */
 export function schemasOfItem(rules: readonly ArrayRules[], index: number, budget: Budget): Schema[] {
   budget.spend(rules.length);
   return rules.flatMap(({ prefixItems, items }) => prefixItems?.[index] ?? items ?? []);

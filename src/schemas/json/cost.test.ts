@@ -69,7 +69,7 @@ test.each([
   [{ pattern: '(ab){300}c' }, 'the pattern'],
   [{ items: { oneOf: Array.from({ length: 300 }, (_, index) => ({ const: index })) } }, 'a long "oneOf"'],
   [{ allOf: Array.from({ length: 2000 }, (_, index) => ({ pattern: `^${index}$` })) }, 'too many patterns'],
-])('a pathological schema says why (%#)', (schema, reason) => {
+])('explainCost says why a pathological schema is expensive (%#)', (schema, reason) => {
   expect(explain(schema)).toContain(reason);
 });
 

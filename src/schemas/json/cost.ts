@@ -30,7 +30,7 @@ class Estimate {
   readonly #perValue = new Map<Schema, number>();
   readonly #perByte = new Map<Schema, number>();
 
-  /** The work for a value, without its content. */
+  /** The work to check a value itself, without its items or properties. */
   *perValue(schema: Schema, depth: number): Steps<number> {
     const known = this.#perValue.get(schema);
     if (known !== undefined || depth > maxDepth) return known ?? 1;

@@ -28,7 +28,7 @@ describe('parsing', () => {
     expect(() => parse({}, { 'a.json': { type: 1 } })).toThrow('column 9: "type" needs a string, but has 1 (in the reference "a.json")');
   });
 
-  test('a registered schema loses only its invalid keywords', () => {
+  test('in a registered schema, invalid keywords are ignored, and the other keywords still apply', () => {
     const schema = parse({ type: 'object', required: true, properties: { a: { $ref: 'http://localhost/a' } } }, {}, { isRegistered: true });
 
     expect(errorOf(schema, { a: 1 })).toBeUndefined();

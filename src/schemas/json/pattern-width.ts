@@ -1,4 +1,7 @@
-/** Finds how many states of a pattern RE2 can follow at once. Its time for a character depends on these, and not on all states. */
+/**
+ * Finds how many states of a pattern can be active at once in RE2. The time per character depends on this number, and not on the total
+ * number of states.
+ */
 
 /** The search can take exponential time, so it gives up after this many states. */
 const maxSteps = 40_000;
@@ -6,7 +9,7 @@ const allCharacters = (1n << 128n) - 1n;
 
 interface State {
   readonly id: number;
-  /** One bit for each ASCII character that it reads. Undefined if it reads none. */
+  /** One bit for each ASCII character that this state matches. Undefined if the state reads no character. */
   readonly characters: bigint | undefined;
   readonly isStartOfText: boolean;
   readonly next: State[];
@@ -128,7 +131,7 @@ class Automaton {
   }
 }
 
-/** A token that can match other characters than ASCII counts as matching all. */
+/** A token that can match non-ASCII characters counts as matching all characters. */
 function charactersOf(token: string): bigint {
   const isAscii = /^[ -~]+$/.test(token);
   const isClass = /^\[(?!\^|:)(?:[^\\[\]]|\\[dw\W])+\]$/.test(token);

@@ -4,7 +4,7 @@ import { measureWidth } from './pattern-width.ts';
 
 const maxPatternLength = 2000;
 const maxExpandedSize = 2000;
-/** A pattern with more states is worth the search for those that can be active together. */
+/** For a pattern with more states than this, it is worth measuring how many states can be active at once. */
 const maxUnmeasuredStates = 128;
 
 /** The costs are in the units of `schemaLimits.maxPayloadWork`. */
@@ -22,7 +22,7 @@ export const patternTokens =
 /** Java or Python accept inline flags, atomic groups and possessive repetitions. */
 const syntaxOfOtherLanguages = /\(\?[a-zA-Z>]|[*+?}]\+/;
 
-/** Whether a pattern is a mistake in all languages. It only parses the pattern. */
+/** Whether a pattern is invalid in the regex syntax of all languages. Only parses the pattern. */
 export function isMalformedPattern(source: string): boolean {
   if (source.length > maxPatternLength || syntaxOfOtherLanguages.test(source)) return false;
   try {
@@ -43,7 +43,7 @@ export function compilePattern(source: string): Pattern {
   let pattern = compiled.get(source);
   if (pattern === undefined) {
     pattern = compile(source);
-    // A copy, because a substring would keep the text of its schema in memory.
+    // Copy the key, because a substring would keep the whole text of its schema in memory.
     compiled.set(Buffer.from(source, 'utf16le').toString('utf16le'), pattern);
   }
   return pattern;
@@ -71,7 +71,7 @@ function compile(source: string): Pattern {
   const { translated, ...costs } = estimatePattern(source);
   try {
     const expression = translated === undefined ? undefined : compileClientRe2(translated);
-    // `test` would keep up to 8 MB of states for each pattern.
+    // Use a matcher instead of `test`, which would keep up to 8 MB of states for each pattern.
     return { ...costs, test: expression && ((text) => expression.matcher(text).find()) };
   } catch {
     return { ...costs, costPerCharacter: 0, test: undefined };
@@ -79,8 +79,9 @@ function compile(source: string): Pattern {
 }
 
 /**
- * Removes the counts of repetitions in which RE2 follows only one position at a time. That holds if only one way leads to the repetition, or
- * if it follows a character that it does not match. So `^.{1,255}$` and `@[a-z]{1,255}` are cheap, although they have 500 states.
+ * Removes the counts of repetitions in which RE2 follows only one position at a time. This is the case if only one path leads to the
+ * repetition, or if the repetition does not match the character before it. So `^.{1,255}$` and `@[a-z]{1,255}` are cheap, although they
+ * have 500 states.
  */
 function withoutIdleStates(tokens: readonly string[]): string[] {
   let hasOneWay = tokens[0] === '^' && !tokens.includes('|');
@@ -93,14 +94,14 @@ function withoutIdleStates(tokens: readonly string[]): string[] {
   });
 }
 
-/** Whether `literal` is one ASCII character, which the token for one character does not match. */
+/** Whether `literal` is a single ASCII character that `token` does not match. `token` stands for one character. */
 function excludes(token: string, literal: string): boolean {
   const [, character = literal] = /^\\(\W)$/.exec(literal) ?? [];
   const isLiteral = /^[ -~]$/.test(character) && (character !== literal || !'.()|^$*+?'.includes(literal));
   return isLiteral && !/\\[pPu]|\[:/.test(token) && !isMalformedPattern(token) && !new RegExp(token).test(character);
 }
 
-/** Lookaround, flags, backreferences, Java's quoting and halves of surrogate pairs. */
+/** Whether a token is unsupported: lookaround, flags, backreferences, Java's quoting and halves of surrogate pairs. */
 function isUnsupported(token: string): boolean {
   if (token.startsWith('(?')) return !/^\(\?(:|<\w+>)$/.test(token);
   return (token.match(/\\(?:u[dD][89a-fA-F]|.)/gs) ?? []).some((escaped) => /^\\([1-9kQZh]|u..)/.test(escaped));
@@ -118,7 +119,7 @@ const insideClass = new Map([
   ['[', '\\['],
 ]);
 
-/** Replaces what has another meaning in RE2. */
+/** Translates a token that has a different meaning in RE2. */
 function translateToken(token: string): string {
   if (!token.startsWith('[')) return outsideClass.get(token) ?? token;
   return `[${token.slice(1).replace(/\\.|\[/gs, (part) => insideClass.get(part) ?? part)}`;

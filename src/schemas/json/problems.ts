@@ -3,7 +3,7 @@ import { describeJson, formatPath, type JsonNode, quote } from '../json-text/ind
 import type { Incompatibility } from '../model/format.ts';
 import { describeTypes } from './schema.ts';
 
-/** Each text has a fix for a new schema that is the reader, and one for a new schema that is the writer. */
+/** A problem and its two fixes: the first applies if the new schema is the reader, the second if it is the writer. */
 type Texts = readonly [problem: string, fixOfReader: string, fixOfWriter: string];
 
 export interface Problem {

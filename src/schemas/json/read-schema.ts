@@ -37,7 +37,10 @@ const firstDrafts = new Map([
   ...['prefixItems', '$dynamicRef', '$dynamicAnchor'].map((keyword) => [keyword, 2020] as const),
 ]);
 
-/** Thrown for an invalid keyword. It is no Error, because a registered schema can have thousands, and stack traces are slow. */
+/**
+ * Thrown for an invalid keyword. It is not an Error, because a registered schema can have thousands of invalid keywords, and stack traces
+ * are slow.
+ */
 class Mistake {
   readonly node: JsonNode;
   readonly describe: (keyword: string) => string;
@@ -52,7 +55,7 @@ function mustBe(expected: string, node: JsonNode): Mistake {
   return new Mistake(node, (keyword) => `"${keyword}" needs ${expected}, but has ${describeJson(node)}`);
 }
 
-/** Works through lists instead of recursing, because references can form chains of any length. */
+/** Uses work lists instead of recursion, because references can form chains of any length. */
 class SchemaReader {
   readonly #isRegistered: boolean;
   readonly #schemas = new Map<JsonNode, Schema>();
@@ -72,7 +75,7 @@ class SchemaReader {
       const { resource } = yield* this.#readDocument({ text: schema, name }, root.resource!.draft);
       this.#references.set(splitFragment(name)[0], resource!);
     }
-    // A pointer can lead to a schema under an unknown keyword, whose references extend the list.
+    // The list can grow during the loop: a pointer can lead to a schema under an unknown keyword, which has its own references.
     for (const { schema, keyword, node } of this.#refs) {
       try {
         this.#link(schema, keyword, node, root.resource!);
@@ -137,7 +140,7 @@ class SchemaReader {
     this.#unread.length = 0;
   }
 
-  /** A registered schema only loses the invalid keyword. */
+  /** Throws for an invalid keyword. In an already registered schema, the keyword is only ignored. */
   #report(error: unknown, keyword: string, { resource }: Schema): void {
     if (!(error instanceof Mistake)) throw error;
     const { document } = resource!;
@@ -374,7 +377,7 @@ function splitFragment(uri: string): [address: string, fragment: string] {
   return at < 0 ? [uri, ''] : [uri.slice(0, at), uri.slice(at + 1)];
 }
 
-/** Generators often leave a percent sign unescaped. */
+/** Decodes a URI fragment. Schema generators often leave a percent sign unescaped. */
 function decodeFragment(fragment: string): string {
   try {
     return decodeURIComponent(fragment);

@@ -109,7 +109,7 @@ export interface LogicRules {
   if?: Schema;
   ifTrue?: Schema;
   ifFalse?: Schema;
-  /** `target` applies unless an outer resource has the dynamic anchor. */
+  /** `target` applies unless an outer resource has a dynamic anchor with this name. */
   dynamicRef?: { readonly target: Schema; readonly anchor: string | undefined };
 }
 

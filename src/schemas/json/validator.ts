@@ -35,7 +35,7 @@ const maxNestedSchemas = 4 * schemaLimits.maxDepth;
 /** Limits for the results that one validation remembers. */
 const minRememberedWork = 32;
 const maxResults = 200_000;
-/** A new scope stays in memory, so it counts as much more than its time. */
+/** Work that is charged for a new scope. It is much higher than the time would justify, because the scope stays in memory. */
 const scopeWork = 500;
 const noAnchors = new Map<string, Schema>();
 
@@ -44,7 +44,7 @@ export interface Failure {
   /** From the inside out. */
   readonly path: (string | number)[];
   readonly reason: () => string;
-  /** Whether the value is of another kind than the schema describes. */
+  /** Set if the value is of a different kind than the schema describes. */
   readonly mismatch?: 'type' | 'value' | undefined;
 }
 
@@ -57,7 +57,7 @@ interface Result {
 /** The targets of `$dynamicRef` at one point of a validation. The outermost resource with an anchor wins. */
 class DynamicScope {
   readonly anchors: ReadonlyMap<string, Schema>;
-  /** A result can depend on the anchors, so each scope remembers its own. */
+  /** Cached results. Each scope has its own cache, because a result can depend on the anchors. */
   results: Map<Schema, Map<JsonNode, Result>> | undefined;
   #inner: Map<Resource, DynamicScope> | undefined;
 
@@ -126,7 +126,10 @@ export class Validator {
     return failure;
   }
 
-  /** Each branch of a recursive `oneOf` can check the same content again. Without remembered results, that takes exponential time. */
+  /**
+   * Caches the results for referenced schemas. Each branch of a recursive `oneOf` can check the same content again, which would otherwise
+   * take exponential time.
+   */
   #checkReferenced(schema: Schema, node: JsonNode, evaluated: Evaluated): Failure | undefined {
     const budget = this.#budget;
     const scope = this.#scope;

@@ -2,7 +2,7 @@
 import { compareNumbers, type JsonNode, type JsonNumber, type PrintOptions, parseExactNumber, printJson } from '../json-text/index.ts';
 import { type Bound, typeBits } from './schema.ts';
 
-/** The one bit of `typeBits` that a value has. */
+/** The type of a value, as one bit of `typeBits`. */
 export function typeOf(node: JsonNode): number {
   if (node.type !== 'number') return typeBits[node.type];
   const isInteger = !/[.eE]/.test(node.text) || parseExactNumber(node.text)!.exponent >= 0;
@@ -45,7 +45,7 @@ export function isMultiple(value: JsonNumber, divisor: JsonNumber): boolean {
   if (x.digits === '') return true;
   const zeros = x.exponent - y.exponent;
   if (zeros < 0) return false;
-  // A divisor has fewer than four factors 2 or 5 per digit, so more zeros do not change the result.
+  // Limit the zeros: the divisor has fewer than four prime factors 2 or 5 per digit, so more zeros do not change the result.
   const digits = x.digits + '0'.repeat(Math.min(zeros, 4 * y.digits.length));
   const modulus = BigInt(y.digits);
   let rest = BigInt(digits.slice(0, digitsPerPart)) % modulus;

@@ -75,7 +75,10 @@ export function isValidationPostponed({ errorName, message }: KafkaError): boole
   return errorName === 'NOT_ENOUGH_REPLICAS' && message.includes(postponedText);
 }
 
-/** The reason for which a broker rejects a record. It quotes the record, so only its producer may get it: see {@link withoutContent}. */
+/**
+ * Builds the reason why a broker rejects a record. The text quotes the record, so only the producer of the record may see it; see {@link
+ * withoutContent}.
+ */
 export function describeMismatch(part: string, id: number | string, reason: string): string {
   return `The ${part} does not match schema id ${id}: ${reason}`;
 }

@@ -43,7 +43,7 @@ export interface Incompatibility {
 export interface ComparisonOptions {
   /** Whether the reader is the new schema, as with BACKWARD. This affects only the wording. */
   readonly readerIsNew: boolean;
-  /** `compatibilityPolicy` is LENIENT: a JSON object may get and lose optional properties. */
+  /** Whether `compatibilityPolicy` is LENIENT: optional properties may be added to and removed from a JSON object. */
   readonly isLenient: boolean;
 }
 

@@ -9,9 +9,9 @@ export const schemaLimits = {
   maxReferencedLength: 4_000_000,
   /** Nesting of a schema, and of a payload. Recursion to this depth must fit the stack. */
   maxDepth: 200,
-  /** Work for an empty payload, in values visited. See `workForPayload`. */
+  /** Work limit for an empty payload, in values visited. See `workForPayload`. */
   maxPayloadWork: 1_000_000,
-  /** Further work for each byte of a payload. A schema that can need more is pathological. */
+  /** Additional work allowed for each byte of a payload. A schema that can need more is pathological. */
   workPerByte: 32,
   /** Values in the JSON of one payload. Each takes about 80 bytes of memory. */
   maxJsonValues: 2_000_000,

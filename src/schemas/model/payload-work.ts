@@ -1,17 +1,28 @@
-/** Counts the work on one payload. The count decides whether a payload is refused, so all brokers agree. Time decides only where it runs. */
+/**
+ * Counts the work on one payload. Only this count decides whether a payload is refused, so all brokers agree. Elapsed time decides only
+ * where the work runs.
+ */
 import { PayloadLimitError } from './errors.ts';
 import { schemaLimits } from './limits.ts';
 
-/** Compression makes a payload of any size cheap to send, so only this many bytes raise its limit. */
+/** Only this many bytes of a payload raise its work limit, because compression makes a payload of any size cheap to send. */
 const maxCountedBytes = 2 * 1024 * 1024;
-/** Work between two looks at the clock. It takes up to a millisecond. */
+/** Amount of work between two checks of the clock. This much work takes up to a millisecond. */
 const checkInterval = 256;
-/** A single step of more work, such as a pattern on a long string, could itself take too long. */
+/**
+ * Maximum work of a single step in `tryBriefly`. A larger step, such as matching a pattern against a long string, could itself take too
+ * long.
+ */
 const maxStep = 2_000;
-/** Longer JSON is quick to build from shared field names, but slow to copy, and its memory must be counted. */
+/**
+ * Maximum JSON length in `tryBriefly`. Longer JSON is quick to build from shared field names, but slow to copy, and its memory must be
+ * counted.
+ */
 const maxBriefJsonLength = 128 * 1024;
 
-/** Thrown to stop overdue work. A symbol has no stack trace, and no format takes it for a mistake in the payload. */
+/**
+ * Thrown to stop overdue work. It is a symbol, because a symbol has no stack trace, and no format confuses it with an error in the payload.
+ */
 export const interrupted = Symbol('interrupted');
 let isOverdue: (() => boolean) | undefined;
 
@@ -20,7 +31,10 @@ export function workForPayload(bytes: number, workPerByte: number = schemaLimits
   return schemaLimits.maxPayloadWork + workPerByte * Math.min(bytes, maxCountedBytes);
 }
 
-/** Runs a function of a `ParsedSchema`, but gives up when `check` returns true. A generator would cost more than the work on most payloads. */
+/**
+ * Runs a function of a `ParsedSchema`, but gives up when `check` returns true. The work is not a generator, because for most payloads that
+ * would cost more than the work itself.
+ */
 export function tryBriefly<Result>(work: () => Result, check: () => boolean): Result | typeof interrupted {
   isOverdue = check;
   try {

@@ -34,7 +34,7 @@ export function* resolveReferences(content: SchemaContent, subject: string, find
   return { type: content.schemaType, schema: content.schema, references };
 }
 
-/** The subject that a reference means: without a context, it is in the context of the referrer. */
+/** Resolves the subject of a reference. A subject without a context is in the context of the referrer. */
 export function subjectOfReference(subject: string, referrer: string): string {
   const { context, name } = splitSubject(subject);
   return qualifySubject(name === subject ? splitSubject(referrer).context : context, name);

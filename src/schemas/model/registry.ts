@@ -1,4 +1,7 @@
-/** A schema registry, with the names and shapes of Confluent's REST API. The built-in registry and the client of another one implement it. */
+/**
+ * A schema registry, with the names and shapes of Confluent's REST API. Implemented by the built-in registry and by the client for external
+ * registries.
+ */
 import type { SchemaType } from './format.ts';
 import type { SchemaId } from './wire.ts';
 
@@ -13,7 +16,7 @@ export const compatibilityLevels = [
 ] as const;
 export type CompatibilityLevel = (typeof compatibilityLevels)[number];
 
-/** LENIENT lets each object of a JSON schema get and lose optional properties. */
+/** With LENIENT, optional properties may be added to and removed from each object of a JSON schema. */
 export const compatibilityPolicies = ['STRICT', 'LENIENT'] as const;
 
 export const modes = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT'] as const;
@@ -110,7 +113,7 @@ export interface RegistryOptions {
   /** Include soft-deleted versions. */
   readonly deleted?: boolean | undefined;
   readonly deletedOnly?: boolean | undefined;
-  /** Default: `:*:`, which is all contexts, for subjects; the default context for schemas. */
+  /** Default for listing subjects: `:*:`, which means all contexts. Default for listing schemas: the default context. */
   readonly subjectPrefix?: string | undefined;
   /** Omit the subjects of the built-in registry in which all versions have an {@link owner}. */
   readonly withoutOwner?: boolean | undefined;
@@ -126,9 +129,9 @@ export interface RegistryOptions {
   readonly permanent?: boolean | undefined;
   readonly force?: boolean | undefined;
   readonly defaultToGlobal?: boolean | undefined;
-  /** The result of {@link SchemaRegistry.resolveSubject} that the caller has authorized. It counts even if the alias has changed since. */
+  /** The result of {@link SchemaRegistry.resolveSubject} that the caller has authorized. It is used even if the alias has changed since. */
   readonly resolvedSubject?: string | undefined;
-  /** The user whose share of the built-in registry a change fills. Undefined for a user who may fill all of it. */
+  /** The user whose share of the built-in registry is charged for a change. Undefined for a user who may fill the whole registry. */
   readonly owner?: string | undefined;
 }
 
@@ -137,9 +140,9 @@ export interface RegistryOptions {
  * means the global setting. All methods throw RegistryError.
  */
 export interface SchemaRegistry {
-  /** The context that a subject without one means. Default: the default context. */
+  /** The context of subjects that do not name a context. Default: the default context. */
   readonly context?: string | undefined;
-  /** The subject on which requests for this one act: that of its alias, or itself. */
+  /** Resolves an alias: returns its target subject, or the subject itself if it is not an alias. */
   resolveSubject(subject: string): Promise<string>;
   register(subject: string, request: SchemaRequest, options?: RegistryOptions): Promise<Registration>;
   lookUp(subject: string, request: SchemaRequest, options?: RegistryOptions): Promise<SubjectVersion>;

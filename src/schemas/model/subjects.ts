@@ -22,7 +22,7 @@ export function parseContext(text: string): string {
   return `.${text.replace(/^:?\.?/, '').replace(/:$/, '')}`;
 }
 
-/** The topic config that names the context of a topic's schemas. Confluent has the same one. */
+/** The topic config that names the context of a topic's schemas. Confluent has the same config. */
 export const topicContextConfig = 'confluent.schema.validation.context.name';
 
 /** @param setting the value of {@link topicContextConfig} */

@@ -12,7 +12,7 @@ export type ValueType =
 
 export const jsonType: ValueType = { kind: 'json' };
 
-/** A small schema that uses each of its types twice expands to millions of fields. */
+/** Limit for the expansion. A small schema that uses each of its types twice would expand to millions of fields. */
 const maxNestedTypes = 500;
 const maxDepth = 20;
 

@@ -15,7 +15,7 @@ class Comparison {
   readonly #reader: ProtoFile;
   readonly #writer: ProtoFile;
   readonly #readerIsNew: boolean;
-  /** The reader's message for each of the writer's. Imported messages are added when a field uses them. */
+  /** Maps each message of the writer to the message of the reader. Imported messages are added when a field uses them. */
   readonly #pairs = new Map<Message, Message>();
   readonly #found: Incompatibility[] = [];
 
@@ -166,7 +166,7 @@ class Comparison {
       }
       return;
     }
-    // The fields of a renamed oneof already exclude each other.
+    // A renamed oneof is compatible, because its fields were already mutually exclusive.
     const other = moved.find((field) => (field.oneof ?? field) !== (moved[0]!.oneof ?? moved[0]));
     if (other === undefined) return;
     const problem = `Fields ${moved[0]!.name} and ${other.name} are in oneof ${name} in ${this.#readerName}, but ${this.#writerName} can set both.`;

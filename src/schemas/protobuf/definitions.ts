@@ -33,11 +33,14 @@ export interface Option {
 export class Definition {
   /** Index in the text, for errors. */
   readonly at: number;
-  /** As written. Those of a field include `default` and `json_name`. */
+  /** The options as written in the text. The options of a field include `default` and `json_name`. */
   options: Option[] = [];
-  /** As in a descriptor: a message such as google.protobuf.FieldOptions. After linking, it has the options whose definitions are known. */
+  /**
+   * The options as in a descriptor: an encoded message such as google.protobuf.FieldOptions. After linking, it contains the options whose
+   * definitions are known.
+   */
   encodedOptions: Buffer | undefined;
-  /** All options in the one form that text and descriptor share. */
+  /** All options in a normal form, which is the same for text and descriptor. */
   normalizedOptions: Option[] | undefined;
 
   constructor(at: number) {
@@ -101,7 +104,7 @@ export class ProtoFile extends Definition {
   readonly allMessages: Message[] = [];
   readonly allExtensions: Field[] = [];
 
-  /** Includes the files of the schema that were parsed before this one. */
+  /** Number of definitions, including those in the files of this schema that were parsed earlier. */
   definitionCount: number;
 
   constructor(source: string, earlierDefinitions: number) {
@@ -146,7 +149,7 @@ export class Message extends Named {
 
 export class Field extends Named {
   number = 0;
-  /** As written. A map has `repeated`. */
+  /** The label as written. A map field has `repeated`. */
   label: Label | undefined;
   scalar: Scalar | undefined;
   /** As written. Empty for a scalar. */
@@ -156,12 +159,12 @@ export class Field extends Named {
   /** Only for an extension: the extended message, as written. */
   extendeeName: string | undefined;
 
-  // The linker sets the rest. A registered schema may lack an import, so a field may have no type at all.
+  // The linker sets this and the following properties. A registered schema may lack an import, so a field may have no type at all.
   message: Message | undefined;
   enum: Enum | undefined;
   extendee: Message | undefined;
   jsonName = '';
-  /** In the form of a descriptor. */
+  /** The default value, encoded as in a descriptor. */
   defaultValue: Buffer | undefined;
   isMap = false;
   isRequired = false;

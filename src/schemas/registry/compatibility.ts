@@ -15,9 +15,10 @@ export interface Candidate {
 }
 
 /**
- * Compares a new schema with earlier versions, by the compatibility level of its subject.
- * @param only default: the latest version in the schema's compatibility group, or all of them for a transitive level
- * @returns a message for each incompatibility with the newest version that has any
+ * Compares a new schema with earlier versions, according to the compatibility level of its subject.
+ * @param only the version to compare with. Default: the latest version in the schema's compatibility group, or all its versions for a
+ * transitive level
+ * @returns a message for each incompatibility with the newest incompatible version
  */
 export function* findIncompatibilities(core: Core, subject: string, candidate: Candidate, only?: StoredVersion): Task<string[]> {
   const versions = only === undefined ? core.state.versionsOf(subject) : [only];

@@ -4,7 +4,7 @@ import type { Rule, RuleSet, SchemaContent, SchemaMetadata } from '../model/regi
 import { formatGuid } from '../model/wire.ts';
 
 const ruleKinds = ['migrationRules', 'domainRules', 'encodingRules'] as const;
-/** Confluent's clients and server cannot read a rule with another value. */
+/** The allowed values in a rule. Confluent's clients and server cannot read a rule with any other value. */
 const ruleValues = { kind: ['TRANSFORM', 'CONDITION'], mode: ['UPGRADE', 'DOWNGRADE', 'UPDOWN', 'WRITE', 'READ', 'WRITEREAD'] };
 
 /** Puts the parts in the order of Confluent's records, and removes empty ones. Equal contents then have equal JSON. */
@@ -18,7 +18,7 @@ export function tidyContent({ schemaType, references = [], metadata, ruleSet, sc
   })!;
 }
 
-/** Later parts win. Returns undefined if nothing remains. */
+/** Merges metadata. Later parts win. Returns undefined if nothing remains. */
 export function mergeMetadata(...parts: (SchemaMetadata | undefined)[]): SchemaMetadata | undefined {
   const tags = new Map<string, string[]>();
   for (const [path, names] of parts.flatMap((part) => Object.entries(part?.tags ?? {})))
@@ -63,7 +63,10 @@ export function isSameContent(a: SchemaContent, b: SchemaContent): boolean {
   return a.schema === b.schema && parts.every((part) => isSamePart(a[part], b[part]));
 }
 
-/** The GUID of a tidy content, as Confluent's registry computes it. The parts have no separators, so other contents can have the same one. */
+/**
+ * The GUID of a tidy content, as Confluent's registry computes it. The parts are hashed without separators, so different contents can have
+ * the same GUID.
+ */
 export function guidOf({ schema, references = [], metadata, ruleSet }: SchemaContent): string {
   const hash = createHash('md5').update(schema);
   for (const { name, subject, version } of references) {
@@ -77,7 +80,7 @@ export function guidOf({ schema, references = [], metadata, ruleSet }: SchemaCon
   return formatGuid(hash.digest());
 }
 
-/** The GUID of a content whose usual one already stands for something else. */
+/** The fallback GUID for a content whose usual GUID already belongs to another content. */
 export function spareGuidOf(content: SchemaContent): string {
   return formatGuid(createHash('sha256').update(sortedJson(content)).digest().subarray(0, 16));
 }
@@ -104,7 +107,7 @@ function joined(parts: readonly unknown[]): string {
   return parts.flat(5).join('');
 }
 
-/** An object would put the keys that are integers first. */
+/** Returns sorted entries instead of an object, because an object would put integer keys first. */
 function sortedEntries(object: unknown): [string, unknown][] {
   return Object.entries(object ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
 }

@@ -12,7 +12,10 @@ export interface Core {
 
 export type Change = Exclude<RegistryRecord, { type: 'CLEAR_SUBJECT' }>;
 
-/** The records to append in one batch, and the result once they are committed. They are valid only at the offset of the state. */
+/**
+ * The records to append in one batch, and the result once they are committed. The records are valid only if the log still ends at the
+ * offset of the state.
+ */
 export interface Decision<Result> {
   readonly records: readonly Change[];
   readonly result: Result;

@@ -40,7 +40,8 @@ export function* deleteSubject(state: RegistryState, subject: string, { permanen
   if (live.length > 0 && permanent)
     throw new RegistryError('SUBJECT_NOT_SOFT_DELETED', `Subject '${subject}' was not deleted first before being permanently deleted`);
   yield* checkUnreferenced(state, subject, permanent ? all : live, permanent);
-  // Compaction keeps only the last record of this kind, so it must also cover the versions that an earlier one has deleted.
+  // Compaction keeps only the last DELETE_SUBJECT record of a subject, so this record must also cover the versions that earlier records
+  // have deleted.
   if (!permanent) return { records: [{ type: 'DELETE_SUBJECT', subject, value: all.at(-1)! }], result: live };
   const records = removeVersions(state, subject, all);
   return { records: [...records, { type: 'DELETE_SUBJECT', subject, value: null }, ...removeSettings(state, subject)], result: all };

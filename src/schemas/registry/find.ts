@@ -1,4 +1,4 @@
-/** Finds the version that has the schema of a request, however it is spelled. No rule for new schemas applies here. */
+/** Finds the version that has the schema of a request, however the schema is formatted. The rules for new schemas do not apply here. */
 import { createHash } from 'node:crypto';
 import type { Steps, Task } from '#platform';
 import { RegistryError } from '../model/errors.ts';
@@ -16,7 +16,7 @@ import type { StoredSchema, StoredVersion } from './state.ts';
 export const versionProperty = 'confluent:version';
 
 const lenient = { isRegistered: true };
-/** Null for a schema of another registry that cannot be parsed. */
+/** Cache of the identity of each stored schema. Null for a schema of another registry that cannot be parsed. */
 const identities = new WeakMap<StoredSchema, string | null>();
 
 /** Returns the newest version with the same text, or else with the same identity. @throws RegistryError INVALID_SCHEMA */
@@ -33,11 +33,11 @@ export function* findVersion(core: Core, versions: readonly StoredVersion[], wan
   const verbatim = withText(wanted.content.schema);
   if (verbatim !== undefined) return verbatim;
   const parsed = yield* parseRequest(core, wanted, lenient);
-  // Another registry can have several versions with one identity. Their producers must keep their ids.
+  // Prefer the same text, because another registry can have several versions with one identity. Their producers must keep their ids.
   const canonical = withText(yield* parsed.canonicalText(wanted.isNormalized));
   if (canonical !== undefined) return canonical;
   const identity = yield* identityOf(parsed);
-  // Java's Avro serializer sends the referenced types written out.
+  // Java's Avro serializer sends the schema with the referenced types inlined.
   const isWrittenOut = parsed.resolvedText !== undefined && wanted.content.references === undefined;
   for (const each of candidates) {
     if ((isWrittenOut || hasSameReferences(each)) && (yield* storedIdentityOf(core, each)) === identity) return each;
@@ -59,14 +59,17 @@ function hasRequestedParts({ schemaType, metadata, ruleSet }: SchemaContent, { r
   );
 }
 
-/** Serializers leave out the files that are built in, and other tools register them. So these count only if both sides have them. */
+/**
+ * The references to compare. A built-in file counts only if both schemas reference it, because serializers omit such files, and other tools
+ * register them.
+ */
 function referencesOf({ schemaType, references = [] }: SchemaContent, other: SchemaContent, referrer: string) {
   const isOptional = (name: string) => schemaType === 'PROTOBUF' && isBuiltInFile(name);
   const compared = references.filter(({ name }) => !isOptional(name) || other.references?.some((each) => each.name === name));
   return sortReferences(compared.map((reference) => ({ ...reference, subject: subjectOfReference(reference.subject, referrer) })));
 }
 
-/** A hash of the normalized text, with the referenced types if the format can write them out. */
+/** The identity of a schema: a hash of its normalized text, with the referenced types inlined if the format supports that. */
 function* identityOf(parsed: ParsedSchema): Steps<string> {
   const text = yield* parsed.resolvedText?.(true) ?? parsed.canonicalText(true);
   return createHash('sha256').update(text).digest('base64');

@@ -104,7 +104,7 @@ test.each([{ kind: 'CHECK' }, { mode: 'write' }])('rejects the rule %o, which cl
   await expect(createTestRegistry().register('a', request)).rejects.toMatchObject({ errorCode: 42210 });
 });
 
-test('one user fills only a share of the registry, also after soft deletions and a restart', async () => {
+test('one user can fill only a share of the registry, even after soft deletions and a restart', async () => {
   const log = new MemorySchemaLog();
   const start = () => createTestRegistry({ log, maxBytes: 400_000 });
   const large = (name: string) => ({ schema: JSON.stringify({ type: 'fixed', name, size: 1, doc: 'x'.repeat(60_000) }) });

@@ -3,7 +3,7 @@ import type { SchemaRegistry, SubjectVersion } from '../model/registry.ts';
 import { defaultContext, qualifySubject, splitSubject } from '../model/subjects.ts';
 
 interface ListOptions {
-  /** Without a context, it applies to the names in all contexts. */
+  /** A prefix without a context applies to the subject names in all contexts. */
   readonly prefix?: string | undefined;
   readonly deleted?: boolean;
   readonly latestOnly?: boolean;
@@ -28,7 +28,7 @@ export async function listAllVersions(
   return all.flat();
 }
 
-/** Other registries list soft-deleted versions without saying which they are. */
+/** Marks the soft-deleted versions. Other registries list such versions without marking them. */
 async function markDeleted(registry: SchemaRegistry, versions: SubjectVersion[], subjectPrefix: string | undefined) {
   const active = new Set((await registry.listSchemas({ subjectPrefix })).map(versionKey));
   // A deletion during the listing moves other versions to an earlier page. So ask again before a version counts as deleted.

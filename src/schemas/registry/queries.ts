@@ -40,8 +40,8 @@ export function versionNotFound(version: Version): RegistryError {
 }
 
 /**
- * Finds an id in the context of `subject`. Confluent's clients rely on a search for an unqualified subject: the first context in which the
- * subject has this id wins over the default context. The codecs of a broker never use that.
+ * Finds an id in the context of `subject`. For an unqualified subject, Confluent's clients rely on a search: the first context in which the
+ * subject has this id wins over the default context. The codecs of a broker never use this search.
  * @throws RegistryError SCHEMA_NOT_FOUND
  */
 export function requireSchema(state: RegistryState, id: SchemaId, subject = ''): StoredSchema {
@@ -157,6 +157,6 @@ export function* formatContent<Content extends SchemaContent>(
   if (!isResolved && (format !== 'serialized' || content.schemaType !== 'PROTOBUF')) return content;
   const parsed = yield* parseContent(core, subject, content, { isRegistered: true });
   if (isResolved) return { ...content, schema: yield* parsed.resolvedText!(false) };
-  // Confluent's name. Clients rename each file after the reference that leads to it.
+  // Use the same file name as Confluent. Clients rename each file after the reference that leads to it.
   return { ...content, schema: yield* parsed.serializedText!('default') };
 }

@@ -3,13 +3,13 @@ import { RegistryError } from '../model/errors.ts';
 import type { Core, Query } from './decision.ts';
 import type { RegistryState } from './state.ts';
 
-/** A query starts no further parse after this time. A subject can have thousands of large versions. */
+/** After running this long, a query parses no more schemas. A subject can have thousands of large versions. */
 const maxRunMs = 20_000;
-/** A schema is large if it has more characters, together with its references. */
+/** A schema counts as large if it has more than this many characters, including its references. */
 const maxSmallLength = 32_000;
 const maxWaitingQueries = 1_000;
 
-/** Ends a query. It is no RegistryError, because queries take those for a mistake in the schema that they parse. */
+/** Aborts a query. It is not a RegistryError, because a query treats a RegistryError as a mistake in the schema that it parses. */
 class Overload extends Error {
   errorName: 'OPERATION_TIMEOUT' | 'SCHEMA_TOO_LARGE' = 'OPERATION_TIMEOUT';
 }
@@ -23,8 +23,8 @@ export interface SmallBroker {
 }
 
 /**
- * Runs queries, and limits how many of them hold parsed schemas. These need up to 50 times the memory of their text, and a short request can
- * name a large one. Large schemas have their own queue, so that small ones do not wait for them.
+ * Runs queries, and limits how many of them hold parsed schemas. A parsed schema needs up to 50 times the memory of its text, and a short
+ * request can name a large schema. Large schemas have their own queue, so that small schemas do not wait for them.
  */
 export class QueryRunner {
   readonly #clock: Clock;

@@ -18,7 +18,7 @@ export interface VersionValue {
 
 /** A value of null is a tombstone. The subject of a global config or mode is empty. */
 export type RegistryRecord = RecordContent & {
-  /** The user whose share of the registry the record fills. Other registries ignore it. */
+  /** The user whose share of the registry is charged for the record. Other registries ignore this property. */
   readonly owner?: string | undefined;
 };
 
@@ -33,8 +33,8 @@ type RecordContent =
   /** Removes soft-deleted versions. Only other registries write it. */
   | { readonly type: 'CLEAR_SUBJECT'; readonly subject: string }
   /**
-   * The highest id that a context has ever had. Compaction removes a schema that was deleted permanently, and its id would be given again.
-   * The key has the type NOOP, which other registries skip.
+   * The highest id that a context has ever had. Without this record, the id of a permanently deleted schema would be reused after
+   * compaction. The key has the type NOOP, which other registries skip.
    */
   | { readonly type: 'HIGHEST_ID'; readonly context: string; readonly id: number };
 
@@ -61,7 +61,7 @@ export function encodeRecord(record: Exclude<RegistryRecord, { type: 'CLEAR_SUBJ
   switch (record.type) {
     case 'SCHEMA': {
       const { version, value } = record;
-      // Registries before Confluent 5.5 know no schemaType, so Avro has none.
+      // Omit schemaType for Avro, because registries before Confluent 5.5 do not know this property.
       const schemaType = value?.content.schemaType === 'AVRO' ? undefined : value?.content.schemaType;
       return encode(
         { keytype, subject, version, magic: 1 },
@@ -77,7 +77,9 @@ export function encodeRecord(record: Exclude<RegistryRecord, { type: 'CLEAR_SUBJ
   }
 }
 
-/** Returns undefined for a record without a meaning for the state. @throws Error if the record is malformed */
+/**
+ * Decodes a record of `_schemas`. Returns undefined for a record that does not affect the state. @throws Error if the record is malformed
+ */
 export function decodeRecord(keyText: string, valueText: string | null): RegistryRecord | undefined {
   const { keytype: type, subject: name, version, context: named } = JSON.parse(keyText);
   const value = valueText === null ? null : JSON.parse(valueText);
@@ -133,7 +135,7 @@ export function tidyConfig(config: RegistryConfig): RegistryConfig {
 
 function decodeConfig(value: RegistryConfig): RegistryConfig {
   check(typeof value === 'object' && compatibilityLevels.includes(value.compatibilityLevel ?? 'NONE'), 'config');
-  // Each registration merges these parts. If that fails, it must fail here.
+  // Each registration merges these parts. Merge them here too, so that a bad config fails now and not in every registration.
   const metadata = mergeMetadata(value.defaultMetadata, value.overrideMetadata);
   checkNesting(metadata, mergeRuleSets(value.defaultRuleSet, value.overrideRuleSet));
   return tidyConfig(value);
@@ -154,7 +156,7 @@ function decodeVersion(value: Partial<SchemaContent> & { id?: unknown; guid?: un
   return { id, content, isDeleted: value.deleted === true, guid: typeof guid === 'string' ? guid : undefined };
 }
 
-/** Parts that are nested too deeply to compare must fail before the state has changed. */
+/** Rejects parts that are nested too deeply to compare. This must happen before the state changes. */
 function checkNesting(...parts: unknown[]): void {
   if (parts.some(Boolean)) check(!isNestedDeeper(JSON.stringify(parts), maxNesting), 'metadata or rules');
 }

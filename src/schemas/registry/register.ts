@@ -75,7 +75,10 @@ export function* lookUp(core: Core, subject: string, request: SchemaRequest, opt
   return toSubjectVersion(found);
 }
 
-/** Also compares an earlier version, although its registration would succeed. That is the check before a rollback. */
+/**
+ * Checks the compatibility of a schema. Also compares a schema that is already an earlier version, although registering it would succeed.
+ * This is the check before a rollback.
+ */
 export function* checkCompatibility(
   core: Core,
   subject: string,
@@ -105,7 +108,7 @@ function* readCandidate(core: Core, wanted: RequestedSchema, existing: StoredVer
   return { parsed, content: { ...content, schema: checkLength(yield* parsed.canonicalText(isNormalized)) } };
 }
 
-/** A new context has no mode of its own yet. It must not be a way around that of the registry. */
+/** A new context has no mode of its own yet. Creating a context must not bypass the mode of the registry. */
 function checkNewContext(state: RegistryState, subject: string): void {
   const { context } = splitSubject(subject);
   if (!state.modes.has(qualifySubject(context, '')) && !listContexts(state).includes(context)) checkWritable(state, '');
@@ -129,12 +132,15 @@ function* addVersion(state: RegistryState, subject: string, version: number, con
   return { records: [...records, ...replaced.map((old): Change => ({ type: 'SCHEMA', subject, version: old, value: null }))], result };
 }
 
-/** Keeps text, id and GUID, because records depend on them. It never changes the meaning of an id or a version, even of a soft-deleted one. */
+/**
+ * Copies a schema from another registry. Keeps its text, id and GUID, because records depend on them. Never changes the meaning of an id or
+ * a version, even a soft-deleted version.
+ */
 function* copy(core: Core, wanted: RequestedSchema, id: number, version: number | undefined): Task<Decision<Registration>> {
   const { state } = core;
   const { subject, request, content: given } = wanted;
   const parsed = yield* parseRequest(core, wanted, { isRegistered: true });
-  // No registry stores a descriptor, and clients expect text.
+  // Convert a descriptor to text, because no registry stores descriptors, and clients expect text.
   const isBinary = given.schemaType === 'PROTOBUF' && isDescriptor(given.schema);
   const content = isBinary ? { ...given, schema: checkLength(yield* parsed.canonicalText(false)) } : given;
   const holder = state.schema(splitSubject(subject).context, id);
@@ -176,7 +182,10 @@ function newVersion(
   };
 }
 
-/** A record can name its schema by the GUID alone. So a GUID never stands for two contents. */
+/**
+ * Whether the GUID already belongs to another content. A GUID must never stand for two contents, because a record can name its schema by
+ * the GUID alone.
+ */
 function isTaken(state: RegistryState, guid: string, content: SchemaContent): boolean {
   return state.schemasWithGuid(guid).some((other) => !isSameContent(other.content, content));
 }

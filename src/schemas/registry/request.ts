@@ -1,4 +1,4 @@
-/** Reads the schema of a request, without judging it. */
+/** Reads the schema of a request, without validating it. */
 import type { Task } from '#platform';
 import { RegistryError } from '../model/errors.ts';
 import { type ParsedSchema, type ParseOptions, type SchemaType, schemaTypes } from '../model/format.ts';
@@ -19,7 +19,7 @@ export interface RequestedSchema {
   readonly isNormalized: boolean;
 }
 
-/** @param options.isImport inherits nothing @throws RegistryError */
+/** @param options.isImport if true, the schema inherits no metadata or rules @throws RegistryError */
 export function readRequest(
   state: RegistryState,
   subject: string,

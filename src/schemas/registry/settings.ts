@@ -19,7 +19,7 @@ export function scopeOf(subject: string | undefined): string {
   return qualifySubject(context, name);
 }
 
-/** The subject that a request means, after its alias. */
+/** Resolves the subject of a request, following its alias. */
 export function resolveSubject(state: RegistryState, requested: string, { resolvedSubject }: RegistryOptions = {}): string {
   if (resolvedSubject !== undefined) return resolvedSubject;
   const subject = scopeOf(requested);
@@ -51,7 +51,10 @@ function scopesOf(scope: string): string[] {
   return [scope, qualifySubject(splitSubject(scope).context, ''), globalScope];
 }
 
-/** As in Confluent's registry, a subject with a config of its own does not inherit the level. A takeover would change it otherwise. */
+/**
+ * The config that applies to a scope. As in Confluent's registry, a subject with its own config does not inherit the compatibility level.
+ * Otherwise, a takeover would change the level of such a subject.
+ */
 export function effectiveConfig(state: RegistryState, scope: string): RegistryConfig & { compatibilityLevel: CompatibilityLevel } {
   const configs = scopesOf(scope).map((each) => state.configs.get(each));
   const [own] = configs;
@@ -91,7 +94,7 @@ export function* updateConfig(state: RegistryState, scope: string, change: Confi
   return { records: JSON.stringify(value) === JSON.stringify(old) ? [] : [{ type: 'CONFIG', subject: scope, value }], result: undefined };
 }
 
-/** Clients follow an alias when they read a reference. So it must not change what the schemas of others mean. */
+/** Checks that an alias does not change the meaning of other schemas, because clients follow an alias when they read a reference. */
 function* checkAlias(state: RegistryState, subject: string, target: string): Steps<void> {
   const changed = state.versionsOf(subject, true).filter(({ version, schema }) => {
     const other = state.version(target, version)?.schema;

@@ -28,7 +28,7 @@ export interface StoredVersion {
 
 /** The state of the registry. Only {@link apply} changes it, so a replay of `_schemas` rebuilds it, before and after compaction. */
 export class RegistryState {
-  /** By subject. The key of a context is its prefix, such as `:.staging:`. That of the default context is empty. */
+  /** Configs by subject. The key of a context is its prefix, such as `:.staging:`. The key of the default context is empty. */
   readonly configs = new Map<string, RegistryConfig>();
   readonly modes = new Map<string, Mode>();
   /** The contexts that have a record of their own. */
@@ -56,7 +56,7 @@ export class RegistryState {
     return [...this.#subjects.keys()];
   }
 
-  /** The versions in ascending order. The list is a copy, so it stays valid while its user pauses. */
+  /** The versions in ascending order. The list is a copy, so it stays valid while the caller pauses. */
   versionsOf(subject: string, includesDeleted = false): StoredVersion[] {
     return this.#subjects.get(subject)?.filter(({ isDeleted }) => includesDeleted || !isDeleted) ?? [];
   }
@@ -139,7 +139,7 @@ export class RegistryState {
     const { context } = splitSubject(subject);
     const schemas = this.#noteId(context, id);
     let schema = schemas.get(id);
-    // If another registry has given an id twice, each version keeps its own text, and the id means the later one.
+    // If another registry has assigned an id twice, each version keeps its own text, and the id refers to the later schema.
     if (schema === undefined || !isSameContent(schema.content, content)) {
       const hash = guidOf(content);
       schema = { context, id, guid: guid ?? hash, hash, content, versions: new Set() };

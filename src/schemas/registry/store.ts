@@ -26,7 +26,7 @@ const timeoutMs = 20_000;
 /** How long a read waits for the leader if this broker already has an answer that cannot have changed. */
 const maxWaitWithAnswerMs = 1_000;
 const maxWaitingWrites = 1000;
-/** A broker that has written for this long pauses for longer than a backoff, so that the writes of other brokers can win. */
+/** After writing for `afterMs`, a broker pauses for longer than a backoff, so that the writes of other brokers can succeed. */
 const fairness = { afterMs: 500, pauseMs: 2 * backoffs.failover.maxMs };
 
 /** The part of the registry that one user without rights on the cluster can fill. */
@@ -68,16 +68,16 @@ class Replay {
 }
 
 /**
- * Runs the core of the registry on the topic `_schemas`. No broker is special. Each one replays the topic when it gets a request, decides,
- * and appends its records on the condition that the log still ends where its replay ends. So each decision has seen all earlier ones, and
- * no id is given twice. Nothing runs between requests.
+ * Runs the core of the registry on the topic `_schemas`. No broker is special. On a request, a broker replays the topic and makes its
+ * decision. It appends its records only if the log still ends where its replay ends. So each decision has seen all earlier decisions, and
+ * no id is assigned twice. Nothing runs between requests.
  */
 export class RegistryStore {
   readonly #options: StoreOptions;
   readonly #catchUps = new SingleFlight(() => this.#catchUp());
   readonly #writes = new Semaphore(1);
   readonly #reader: QueryRunner;
-  /** Changes have their own, so that they do not wait for reads. */
+  /** Changes have their own query runner, so that they do not wait for reads. */
   readonly #decider: QueryRunner;
   readonly #listeners: (() => void)[] = [];
   /** The last replay that has reached the end of the log. */
@@ -109,7 +109,8 @@ export class RegistryStore {
 
   /**
    * Runs a query on a state that contains all acknowledged changes.
-   * @param isStable whether only a deletion can change a result, as for an id. Such a query also works while the topic has no leader
+   * @param isStable true if only a deletion can change the result, as for a lookup by id. Such a query also works while the topic has no
+   * leader
    */
   read<Result>(query: Query<Result>, { isStable = false } = {}): Promise<Result> {
     const { clock, log } = this.#options;
@@ -130,7 +131,7 @@ export class RegistryStore {
       try {
         return await this.#reader.run(query, this.#requireCurrent().state);
       } catch (error) {
-        // A client takes "not found" as final.
+        // Respond with "not found" only during a broker session, because a client takes this answer as final.
         if (error instanceof RegistryError && error.status === 404) requireSession(log);
         throw error;
       }
@@ -182,7 +183,7 @@ export class RegistryStore {
       await this.#catchUps.run();
       if (write.foundAt !== undefined) return attempts.get(write.foundAt)!;
       const replay = this.#requireCurrent();
-      // A replay can continue while the decision pauses. The append then fails, because this offset is the old one.
+      // Save the offset first, because the replay can advance while the decision pauses. The append at the old offset then fails.
       const { topicId, offset } = replay;
       const { records, result } = await this.#decider.run(decide, replay.state).catch((error: unknown) => {
         if (replay.offset !== offset) throw changedMeanwhile();
@@ -208,7 +209,7 @@ export class RegistryStore {
         records.map((record) => encodeRecord(addsState(record) ? { ...record, owner } : record)),
         write.id,
       );
-      // The state and the caches of this broker should not outlive a deletion that it has acknowledged.
+      // Catch up after a deletion, so that the state and the caches of this broker reflect a deletion that it has acknowledged.
       if (records.some(isDeletion)) await this.#catchUps.run().catch(ignoreError);
       return result;
     };
@@ -249,7 +250,7 @@ export class RegistryStore {
       (replay.offset === end || clock.now() - replay.readAt < topic!.tombstoneRetentionMs / 2);
     const replay = [this.#loading, this.#current].find(isUsable) ?? (this.#loading = new Replay(log, clock.now()));
     if (replay.topicId !== topic?.id) throw changedMeanwhile();
-    // A log that ends before the replay has lost records, or its leader is outdated. The read finds out which.
+    // If the log ends before the offset of the replay, it has lost records or its leader is outdated. The read finds out which.
     if (replay.offset !== end) {
       do await this.#readMore(replay);
       while (replay.offset < end);
@@ -271,7 +272,7 @@ export class RegistryStore {
     }
     if (!batches?.length) throw changedMeanwhile();
     for (const { records, nextOffset } of batches) {
-      // Queries must not see a part of one of our changes, so only the batches of other writers can pause.
+      // Pause only within the batches of other writers, because queries must not see a partial change of this registry.
       for (const record of records) {
         this.#apply(replay, record);
         if (record.writeId === undefined) await clock.scheduler.pause();
@@ -289,7 +290,7 @@ export class RegistryStore {
     try {
       record = decodeRecord(String(key), value && String(value));
     } catch (error) {
-      // The message of a SyntaxError quotes the record.
+      // Do not log the message of a SyntaxError, because it quotes the record.
       const fields = {
         topic: schemasTopic,
         offset: String(offset),

@@ -86,7 +86,7 @@ describe('ids and versions', () => {
     expect(await failure(registry.register(':.old:b', text))).toBe('no error');
   });
 
-  test('an alias cannot change what a reference means', async () => {
+  test('an alias cannot change the schema to which a reference resolves', async () => {
     const { registry } = start();
     await registry.register('order', record('a'));
     await registry.register('other', record('b'));
@@ -118,7 +118,7 @@ describe('ids and versions', () => {
     expect(/Add "schemaType": "(\w+)"/.exec(message)?.[1]).toBe(type);
   });
 
-  test('registries that write at the same time never give an id twice', async () => {
+  test('registries that write at the same time never assign an id twice', async () => {
     const { restart } = start();
     const registries = [restart(), restart(), restart()];
 
@@ -128,7 +128,7 @@ describe('ids and versions', () => {
     for (const { id, schema } of results) expect(await registries[0]!.getSchema(id)).toMatchObject({ schema });
   });
 
-  test('the id of a permanently deleted schema is not given again after compaction', async () => {
+  test('the id of a permanently deleted schema is not reused after compaction', async () => {
     const { registry, log, restart } = start();
     await registry.register('a', record('a'));
     await purge(registry, 'a');
@@ -191,7 +191,7 @@ describe('ids and versions', () => {
     expect(await failure(registry.deleteContext('.x'))).toMatch(/^42211/);
   });
 
-  test('a full registry refuses new schemas, and still deletes', async () => {
+  test('a full registry refuses new schemas, but still accepts deletions', async () => {
     const registry = createTestRegistry({ maxBytes: 1200 });
     await registry.register('a', record('a'));
 
@@ -235,7 +235,7 @@ describe('compatibility', () => {
 });
 
 describe('deletion', () => {
-  test('a soft-deleted schema keeps its id, and gets a new version when it returns', async () => {
+  test('a soft-deleted schema keeps its id, and gets a new version when it is registered again', async () => {
     const { registry, log, restart } = start();
     await registry.register('a', record('a'));
     await registry.register('a', record('a', 'b?'));
@@ -250,7 +250,7 @@ describe('deletion', () => {
     expect(await restart().listVersions('a', { deletedOnly: true })).toEqual([2]);
   });
 
-  test('a version stays while a schema that can be read references it', async () => {
+  test('a version cannot be deleted while a readable schema references it', async () => {
     const { registry } = start();
     await registry.register(':.x:order', record('a'));
     expect(await registry.register(':.x:list', referrer('order', -1))).toMatchObject(referrer('order'));
@@ -263,7 +263,7 @@ describe('deletion', () => {
 });
 
 describe('modes', () => {
-  test('an import keeps ids and versions, never replaces one, and later ids are higher', async () => {
+  test('an import keeps ids and versions and never replaces them, and later schemas get higher ids', async () => {
     const { registry } = start();
     expect(await failure(registry.register('a', { ...text, id: 70 }))).toMatch(/^42205/);
     await registry.setMode(undefined, 'IMPORT');

@@ -33,7 +33,10 @@ export class TopicRegistry implements BuiltInRegistry {
     return this.#store.read(atOnce(() => this.#store.explainReadOnly()));
   }
 
-  /** The last record of the topic is then ours. These records also keep the ids that the other registry has deleted. */
+  /**
+   * Appends HIGHEST_ID records, so that the last record of the topic is from this registry. These records also prevent the reuse of ids
+   * that the other registry has deleted.
+   */
   takeOver() {
     const markAsOurs = ({ state }: Core) => {
       const contexts = [...new Set([defaultContext, ...state.contextsWithDeletedId()])];

@@ -69,7 +69,7 @@ export class RegistryConnection {
         if (!(error instanceof RegistryError) || error.status < 500) throw error;
         failures.push(error);
         if (this.#current === index) this.#current = (index + 1) % this.#addresses.length;
-        // A second deletion of the latest version would delete another version.
+        // Do not retry a deletion that may have arrived, because deleting the latest version twice would delete two versions.
         if (method === 'DELETE' && !wasNotSent(error)) break;
       }
     }
@@ -90,7 +90,7 @@ export class RegistryConnection {
       ...(body !== undefined && { body: JSON.stringify(body) }),
       timeoutMs,
       maxResponseBytes,
-      // With a redirect, the registry could make this process send requests, and its password, to any address.
+      // Do not follow redirects. The registry could otherwise make this process send requests, and the password, to any address.
       redirect: 'manual',
     }).catch((cause: Error) => {
       const reason = cause.message.replace(/^\S+ does not respond: /, '');

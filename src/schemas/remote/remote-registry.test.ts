@@ -46,7 +46,7 @@ test.each([
   expect(lines).toHaveLength(attempts);
 });
 
-test('a login in an address replaces the default login, and is in no message', async () => {
+test('credentials in an address override the default credentials, and appear in no message', async () => {
   const { registry, requests } = connect(() => failure(500), { url: 'http://bob:p%40ss@a,http://b', userInfo: 'alice:secret' });
 
   await expect(registry.listSubjects()).rejects.toThrow(
@@ -71,7 +71,7 @@ test.each([
   expect(requests).toMatchObject([{ redirect: 'manual' }]);
 });
 
-test('a subject cannot select another route', async () => {
+test('a subject name cannot redirect a request to another route', async () => {
   const { registry, lines } = connect(() => ok([1]));
 
   await registry.deleteSubject('../config?x');
@@ -104,7 +104,7 @@ test.each([
   expect(await registry.listSchemas()).toMatchObject(all);
 });
 
-test('the client replaces the routes that an old registry lacks', async () => {
+test('the client falls back to other routes if an old registry lacks a route', async () => {
   const responses: Record<string, TextResponse> = {
     'GET a/subjects': ok(['s']),
     'GET a/subjects/s/versions': ok([1]),

@@ -19,7 +19,7 @@ import { RegistryConnection, type RemoteRegistryOptions } from './registry-conne
 import { configOf, contentOf, integerOf, listOf, modeOf, objectOf, textOf, versionNameOf, versionOf } from './responses.ts';
 
 const pageSize = 500;
-/** Limits the memory of a list of schemas, and ends a list that a registry never ends. */
+/** Limits the memory for a list of schemas, and stops the paging if a registry never returns a last page. */
 const maxListedLength = 256 * 1024 * 1024;
 const lengthOfEmptyVersion = 500;
 
@@ -48,7 +48,7 @@ export class RemoteRegistry implements SchemaRegistry {
 
   async resolveSubject(subject: string): Promise<string> {
     const { alias } = await this.getConfig(subject).catch((error: RegistryError): RegistryConfig => {
-      // A registry that refuses to show a config may still follow its alias.
+      // Rethrow errors such as a denied request, because the hidden config may have an alias that the registry follows.
       if (error.status !== 404 && error.status !== 422) throw error;
       return {};
     });
@@ -153,7 +153,7 @@ export class RemoteRegistry implements SchemaRegistry {
     try {
       return configOf(await this.#get(scopedPath('/config', subject), { defaultToGlobal }));
     } catch (error) {
-      // Older registries have no code for a missing config, and some ignore defaultToGlobal.
+      // Older registries have no error code for a missing config, and some ignore defaultToGlobal.
       if (subject === undefined || !(error instanceof RegistryError) || error.status !== 404) throw error;
       if (defaultToGlobal) return this.getConfig(undefined);
       throw new RegistryError('CONFIG_NOT_FOUND', error.message);
@@ -267,18 +267,18 @@ function bodyOf(request: SchemaRequest): object {
     metadata,
     ruleSet,
     id,
-    // Each registry that has GUIDs computes the usual one.
+    // Send only a custom GUID, because every registry with GUIDs computes the default GUID itself.
     ...(guid !== undefined && guid !== guidOf(tidyContent(request as SchemaContent)) && { guid }),
     version,
   };
 }
 
-/** Older registries ignore the prefix. Those that have contexts apply it. */
+/** Filters by prefix in the client, because older registries ignore the prefix. Registries with contexts apply it themselves. */
 function hasPrefix(subject: string, prefix = ''): boolean {
   return prefix.startsWith(':') || subject.startsWith(prefix);
 }
 
-/** Runs `fallback` if the registry lacks the route of a request. Such an error has only a status as its code. */
+/** Runs `fallback` if the registry lacks the route of a request. The error code is then a plain HTTP status, 404 or 405. */
 async function orWithoutRoute<Result>(request: Promise<Result>, fallback: (error: RegistryError) => Result | Promise<Result>) {
   try {
     return await request;

@@ -1,4 +1,7 @@
-/** Checks the responses of another registry. They contain only what `SchemaRegistry` describes, whatever the registry has added. */
+/**
+ * Validates the responses of another registry. The results have only the fields that `SchemaRegistry` describes, and no extra fields of
+ * that registry.
+ */
 import { RegistryError } from '../model/errors.ts';
 import { type SchemaType, schemaTypes } from '../model/format.ts';
 import type { CompatibilityLevel, Mode, RegistryConfig, SchemaContent, SchemaReference, SubjectVersion } from '../model/registry.ts';

@@ -59,7 +59,7 @@ export async function createAuthority(now: number): Promise<KeyPair> {
   const { privateKey, publicKey: pem } = createKey();
   const publicKey = new PublicKey(pem);
   const keyId = await SubjectKeyIdentifierExtension.create(publicKey);
-  // Each CA has its own name, because some TLS libraries try only the first trusted CA with a name.
+  // Each CA has its own name, because some TLS libraries try only the first of several trusted CAs with the same name.
   const name = `CN=kafka-lite-cluster CA ${keyId.keyId.slice(0, 8)}`;
   const certificate = await X509CertificateGenerator.create({
     subject: name,
@@ -129,7 +129,7 @@ async function sign(authority: KeyPair, { subject, publicKey, validityMs, extens
     publicKey,
     signingKey: await importKey(authority.key),
     notBefore: new Date(now - clockToleranceMs),
-    // A certificate is useless after its CA has expired. With the same date, the broker warns in time.
+    // Expire with the CA at the latest. The certificate is useless after that, and with the same date the broker warns in time.
     notAfter: new Date(Math.min(now + validityMs, issuer.notAfter.getTime())),
     signingAlgorithm,
     extensions: [

@@ -137,8 +137,8 @@ export class ClusterCertificates {
   }
 
   /**
-   * Resolves when the connection is closed. A waiting request must not outlive the rotation: a Fetch request, also in an Envelope or for the
-   * metadata log, would return later records.
+   * Closes a connection after its pending responses, or after a timeout. A waiting Fetch request must not outlive the rotation, because it
+   * would return later records. That includes fetches in an Envelope and for the metadata log.
    */
   async #close(connection: ClientConnection): Promise<void> {
     connection.principal = anonymous;

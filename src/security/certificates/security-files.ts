@@ -56,7 +56,7 @@ export interface Authority {
 
 /** A newly issued certificate chain, and the ticket secret of its CA. */
 export interface IssuedCertificate {
-  /** As PEM: the certificate of the broker, then that of the CA. During a rotation, the old CA has signed the second one. */
+  /** As PEM: the certificate of the broker, then that of its CA. During a rotation, the CA's certificate is cross-signed by the old CA. */
   readonly chain: string;
   readonly ticketSecret: string;
 }
@@ -152,13 +152,16 @@ export class SecurityFiles {
     return this.#trustedIds().includes(authorityId);
   }
 
-  /** Whether a CA is new to this broker, or newer than the one that has issued its certificate. */
+  /** Whether this broker has never trusted the given CA, or the CA is newer than the issuer of this broker's certificate. */
   isBehind(authorityId: string): boolean {
     const ids = this.authorities().map(({ id }) => id);
     return !this.hasTrusted(authorityId) || ids.indexOf(authorityId) > ids.indexOf(this.issuerOf()?.id ?? '');
   }
 
-  /** Trusts the CAs of `source` if a rotation has retired the CA of this broker there. The broker then needs a new certificate. */
+  /**
+   * Adopts the trusted CAs of `source` if `source` has retired the CA that issued this broker's certificate. The broker then needs a new
+   * certificate.
+   */
   async catchUpWith(source: SecurityFiles): Promise<void> {
     const id = this.issuerOf()?.id;
     const authorities = source.authorities();
@@ -200,7 +203,8 @@ export class SecurityFiles {
   }
 
   /**
-   * Issues a certificate for a broker. If this broker also has the key of the oldest CA, it cross-signs the new CA with it.
+   * Issues a certificate for a broker. If this broker also has the key of the oldest CA, the chain has the new CA cross-signed by the
+   * oldest CA.
    * @throws KafkaError INVALID_REQUEST if this broker does not have the key of the CA, or if the request is not valid
    */
   async issue(authorityId: string, request: CertificateRequest): Promise<IssuedCertificate> {
@@ -267,7 +271,8 @@ export class SecurityFiles {
       ['ssl.truststore.type', 'PEM'],
       ['ssl.truststore.location', this.path('authority')],
       ['ssl.client.auth', 'requested'],
-      // Only brokers have certificates of this CA, and some connect to each other at addresses behind a NAT that no certificate contains.
+      // Skip the host name check. Only brokers have certificates of this CA, and some connect through NAT addresses that are in no
+      // certificate.
       ['ssl.endpoint.identification.algorithm', ''],
       ['sasl.enabled.mechanisms', 'SCRAM-SHA-256,SCRAM-SHA-512,PLAIN'],
       ['authorizer.class.name', 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'],
@@ -288,7 +293,10 @@ export class SecurityFiles {
     this.#disk.remove(this.path(file));
   }
 
-  /** The certificate of a CA that brokers send after their own. While clients may trust only the old CA, that one has signed it. */
+  /**
+   * The CA certificate that brokers send after their own certificate. It is cross-signed by the old CA while clients may trust only the old
+   * CA.
+   */
   async #certificateForClients(authorityId: string, certificate: string): Promise<string> {
     const [, own] = this.chain();
     if (own !== undefined && authorityIdOf(own) === authorityId) return own.toString();

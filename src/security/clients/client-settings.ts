@@ -38,7 +38,8 @@ export async function readClientCredentials(options: ClientSettingsOptions): Pro
   const { settings } = options;
   const protocol = settings.get('security.protocol')?.trim().toUpperCase();
   if (protocol === undefined) {
-    // Kafka's clients ignore the other settings in this case, and fail later with an error that does not name the reason.
+    // Reject SASL and TLS settings without security.protocol. Kafka's clients ignore them, and fail later with an error that does not name
+    // the reason.
     const unused = [...settings.keys()].find((name) => name.startsWith('sasl.') || /^ssl\.(truststore|keystore|ca)\./.test(name));
     if (unused === undefined) return {};
     throw settingError('security.protocol', `is missing, but ${unused} is set. Set it to SASL_SSL, SSL or SASL_PLAINTEXT`);

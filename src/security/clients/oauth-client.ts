@@ -12,7 +12,8 @@ export function oauthClient(readToken: () => Promise<string>): SaslClient {
     start: () => ({
       async next(challenge) {
         if (challenge === undefined) return Buffer.from(`n,,${separator}auth=Bearer ${await readToken()}${separator}${separator}`);
-        // After an invalid token, the broker sends the reason as JSON. It rejects the login when the client has confirmed the message.
+        // After an invalid token, the broker sends the reason as JSON. The client must acknowledge this message before the broker rejects
+        // the login.
         return challenge.length === 0 ? undefined : Buffer.from(separator);
       },
     }),

@@ -234,7 +234,7 @@ async function attack(logins: ClientLogins, user: string, host?: string): Promis
   await settlePromises();
 }
 
-test('a login behind too many guesses gets a retriable error, whether it uses SASL or HTTP', async () => {
+test('a login that is queued behind too many wrong passwords gets a retriable error, with SASL and with HTTP', async () => {
   const logins = createLogins();
   await attack(logins, 'alice', '2001:db8::1');
 
@@ -249,7 +249,7 @@ test('a login behind too many guesses gets a retriable error, whether it uses SA
   expect(audited.at(-1)).toContain('Too many logins are waiting');
 });
 
-test('a client logs in again without waiting behind guesses, but only as its own user', async () => {
+test('a re-authentication skips the queue of wrong passwords, but only for the user of the session', async () => {
   const logins = createLogins({ maxReauthMs: new Map([['PLAIN', 60_000]]) });
   const [alice, mallory] = [connect(), connect()];
   await logIn(logins, alice);

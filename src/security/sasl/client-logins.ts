@@ -122,7 +122,7 @@ export class ClientLogins {
       connection.closeAfterResponses();
       return { errorCode: 'ILLEGAL_SASL_STATE', mechanisms: [] };
     }
-    // Only a broker renews its session with the mechanism of brokers.
+    // Only a broker may renew its session with the inter-broker mechanism.
     const mayBeBroker = session === undefined || (brokers.hasSelectedMechanism(connection) && this.#startRenewal(session));
     if (mayBeBroker && brokers.selectMechanism(mechanism, connection)) return { errorCode: 'NONE', mechanisms: [mechanism] };
     if (listener === undefined || brokers.hasSelectedMechanism(connection) || (session !== undefined && !this.#startRenewal(session)))
@@ -149,7 +149,7 @@ export class ClientLogins {
     try {
       return { authBytes: await this.#authenticateBroker(bytes, connection), sessionLifetimeMs: 0n };
     } catch (error) {
-      // Each attempt must cost the client a new connection, because checking a join token takes a millisecond.
+      // Close the connection, so that each attempt needs a new one. Checking a join token takes a millisecond.
       connection.closeAfterResponses();
       if (error instanceof KafkaError && error.errorName === 'SASL_AUTHENTICATION_FAILED' && connection.listener.protocol !== 'PLAINTEXT')
         this.#options.audit.failedLogin({ host: connection.remote.host, mechanism: 'broker', reason: error.message });

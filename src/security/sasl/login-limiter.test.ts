@@ -68,7 +68,7 @@ test('right passwords do not delay the attempts behind them', async () => {
   expect(await outcomeOf(outcomes)).toEqual(Array(3).fill('accepted after 250 ms'));
 });
 
-test('other users at the address, the user at other addresses, and renewals do not wait', async () => {
+test('wrong passwords do not delay other users at the address, the same user at other addresses, or renewals', async () => {
   await guess(1_010);
 
   for (const changed of [{ user: 'bob' }, { source: '10.0.0.2' }, { isRenewal: true }])
@@ -96,7 +96,7 @@ test('a check that ends with an error counts as a guess', async () => {
   expect(await outcomeOf(logIn())).toBe('wrong after 250 ms');
 });
 
-test('a connection repeats its accepted password without waiting, until it sends another one', async () => {
+test('a connection that repeats its accepted password does not wait, until it sends a different password', async () => {
   const connection = {};
   await logIn({ password: 'secret', connection });
   await guess(11);

@@ -6,9 +6,15 @@ import { KafkaError } from '#protocol';
 const burst = 10;
 /** After the burst, each wrong password delays the next check by this time. */
 const intervalMs = 250;
-/** Limits of a queue that wrong passwords delay. The wait is below the shortest timeout of a client: our own tries the next broker after 3 s. */
+/**
+ * Limits of a queue that is throttled by wrong passwords. The maximum wait is below the shortest client timeout: our own client tries the
+ * next broker after 3 s.
+ */
 const throttledLimits = { maxWaitMs: 2_500, maxLength: 1_000 };
-/** Limits of any other queue, as when many clients start together. The wait outlasts a check that waits for the users and for a slot. */
+/**
+ * Limits of a queue that is not throttled, as when many clients start together. The maximum wait is longer than a check that must wait for
+ * the users to load and for a slot.
+ */
 const ordinaryLimits = { maxWaitMs: 15_000, maxLength: 10_000 };
 
 /** The password was not checked, because too many logins wait. Retriable: HTTP clients get status 429, Kafka clients are disconnected. */
@@ -29,7 +35,10 @@ export interface LoginAttempt {
   readonly connection?: object;
   /** Whether the client has logged in as this user before, and cannot use this attempt to try further passwords. It does not wait. */
   readonly isRenewal?: boolean;
-  /** Aborts when the client's connection is closed. The attempt then leaves its queues, because no budget counts its memory any longer. */
+  /**
+   * Aborts when the client's connection is closed. The attempt then leaves its queues, because its memory no longer counts against any
+   * budget.
+   */
   readonly signal?: AbortSignal;
 }
 
@@ -64,7 +73,8 @@ export class LoginLimiter {
   async run<T>({ user, password, source, connection, isRenewal, signal }: LoginAttempt, check: PasswordCheck<T>): Promise<T | undefined> {
     const guess = password === undefined ? undefined : hash('sha256', `${user.length} ${user}${password}`);
     const isRepeated = connection !== undefined && guess !== undefined && this.#accepted.get(connection) === guess;
-    // A proxy sends the requests of many clients on one connection. Each of them could otherwise compare guesses with the accepted password.
+    // Forget the accepted password after any other attempt. Clients that share a proxy's connection could otherwise test guesses against it
+    // without waiting.
     if (connection !== undefined && !isRepeated) this.#accepted.delete(connection);
     let result: T | undefined;
     try {
@@ -128,7 +138,7 @@ class LoginQueue {
       return result;
     } finally {
       this.#running -= 1;
-      // Every error counts. Even a timeout tells the client that no cache has its password.
+      // Count every error as a wrong guess. Even a timeout tells the client that its password is in no cache.
       if (result === undefined) this.#countFailure(guess);
       this.#advance();
     }

@@ -1,4 +1,4 @@
-/** Decides about the Java code that a listener names for its logins: callback handlers, login modules and their options. */
+/** Classifies the Java classes that a listener names for its logins: callback handlers, login modules and their options. */
 import type { JaasConfig } from './jaas-config.ts';
 
 /** What a value of `sasl.server.callback.handler.class` does. `plugin` is Java code whose rules this broker cannot know. */

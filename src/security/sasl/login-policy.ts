@@ -15,8 +15,8 @@ export interface LoginPolicyOptions {
   readonly listener: ListenerSecurity;
   readonly settings: SaslSettings;
   /**
-   * The login of this broker on this listener. Its user is verified with the password in the settings, because brokers need each other to
-   * read the users in the metadata log.
+   * The login of this broker on this listener. This user is verified against the password in the settings, because brokers must log in to
+   * each other before they can read the users in the metadata log.
    */
   readonly brokerLogin?: BrokerLogin | undefined;
   readonly clock: Clock;
@@ -28,8 +28,8 @@ export interface LoginPolicyOptions {
 }
 
 /**
- * Decides which passwords and tokens log in on one listener with SASL. Kafka's protocol and HTTP both ask it. HTTP has no mechanisms, so
- * it accepts a credential exactly if one of the enabled mechanisms would.
+ * Decides which passwords and tokens are accepted on one SASL listener, for both Kafka's protocol and HTTP. HTTP has no mechanisms, so it
+ * accepts a credential if and only if one of the enabled mechanisms would.
  */
 export class LoginPolicy {
   readonly settings: SaslSettings;
@@ -82,7 +82,10 @@ export class LoginPolicy {
     return this.#tokens?.validate(token);
   }
 
-  /** PLAIN accepts every SCRAM credential of the cluster. A SCRAM mechanism accepts only its own, or that of this broker's login instead. */
+  /**
+   * Returns the credentials that a password may match. PLAIN accepts all SCRAM credentials of the user, and a SCRAM mechanism only its own.
+   * For the user of this broker's login, a SCRAM mechanism uses the credential from the settings instead.
+   */
   async #credentialsOf(user: string): Promise<Candidate[]> {
     const { mechanisms } = this.settings;
     const stored = await this.#options.credentials();

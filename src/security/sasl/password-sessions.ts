@@ -26,7 +26,7 @@ export class PasswordSessions {
     return true;
   }
 
-  /** Returns a login that is valid as long as the stored password that has verified the user. */
+  /** Returns a login that stays valid until the user's stored password is changed or removed. */
   loginOf({ principal, storedKey }: VerifiedUser): LiveLogin {
     if (storedKey === undefined) return permanentLogin(principal);
     let validIn: ScramCredentialsImage | undefined;

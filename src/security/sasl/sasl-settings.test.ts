@@ -65,7 +65,7 @@ test.each([
   expect(() => read(settings)).toThrow(expect.objectContaining({ errorName: 'INVALID_CONFIG', message: expect.stringContaining(error) }));
 });
 
-test("without Kafka's handler and without any setting for the claims, a listener starts, but warns that it refuses them", () => {
+test("without Kafka's handler and any issuer or audience setting, a listener starts, but warns that it refuses such claims", () => {
   const warnings: string[] = [];
 
   expect(read(signed, warnings).tokens).toMatchObject({ refusesClaims: true });

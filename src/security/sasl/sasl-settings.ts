@@ -123,7 +123,8 @@ function readTokenSettings(listener: string, configs: ListenerConfigs, warn: War
     ...(scopes !== undefined && { required: { scopes: scopes.split(/\s+/), claim: option('ScopeClaimName') ?? 'scope' } }),
   };
   if (settings.keysUrl === undefined) return settings;
-  // Kafka checks the claims only in its handler for signed tokens, so it starts with these settings. Tokens that a user signs need no claims.
+  // Start without an expected issuer and audience, as Kafka does unless it uses its handler for signed tokens. Tokens that users sign
+  // themselves need neither claim.
   const saysNothing = expectedClaims.every(({ isSet, waiver }) => !isSet(settings) && !configs.isSet(waiver, 'OAUTHBEARER'));
   if (saysNothing && handler !== 'signed tokens') {
     const names = expectedClaims.map(({ setting }) => setting).join(' and ');

@@ -82,7 +82,7 @@ export class ScramServer implements SaslServer {
     // Compare the whole nonce. Otherwise a recorded exchange could be replayed (CVE-2024-56128).
     if (final === undefined || final.nonce !== nonce) throw invalidCredentials(mechanism);
     const authMessage = `${first.bare},${serverFirst},${final.withoutProof}`;
-    // The proof waits, not the first message. Otherwise a client could prepare thousands of exchanges, and complete them at once.
+    // Throttle the proof, not the first message. Otherwise a client could prepare thousands of exchanges, and complete them at once.
     const user = await limits.run({ user: first.user }, () =>
       credential !== undefined && isClientProof(final.proof, mechanism, credential.storedKey, authMessage)
         ? { principal: userPrincipal(first.user), ...(!isStatic && { storedKey: credential.storedKey }) }
@@ -104,8 +104,8 @@ const noCredential: ScramCredential = {
 };
 
 /**
- * Creates the salt and the iterations of an unknown user. They look like those of an existing user, because the client could otherwise find
- * out that the user is unknown. The key of this user is the secret from which the salt is computed, so that all brokers send the same salt.
+ * Creates a fake salt and iteration count for an unknown user. They imitate those of an existing user, so that the client cannot tell that
+ * the user is unknown. The salt is derived from the existing user's server key, so that all brokers send the same salt.
  */
 function createFakeCredential(user: string, mechanism: ScramMechanism, credentials: ScramCredentialsImage) {
   const example = getOrInsert(

@@ -63,7 +63,7 @@ test.each([
   { status: 503, body: '{"keys":[]}' },
   { status: 200, body: '<html>' },
   { status: 200, body: '{}' },
-])('the keys outlive the response $status $body, and logins do not repeat the request', async (answer) => {
+])('the broker keeps its keys after the response $status $body, and logins do not repeat the request', async (answer) => {
   const { provider, clock, accepts } = await start(keySet(current.jwk));
   await accepts(current.sign());
   provider.answer = answer;
@@ -87,7 +87,7 @@ test('logins wait at most 0.5 s for an identity provider that does not respond',
   expect([await first, await accepts(current.sign()), provider.requests]).toEqual([true, true, 2]);
 });
 
-test('after a long time without logins, a withdrawn key does not work while a slow identity provider responds', async () => {
+test('after a long time without logins, a withdrawn key is rejected even if the identity provider is slow', async () => {
   const { provider, clock, accepts } = await start(keySet(current.jwk));
   await accepts(current.sign());
   const slow = Promise.withResolvers<Answer>();
@@ -136,7 +136,7 @@ test('logins get a retriable error until the identity provider has responded onc
   expect(await accepts(current.sign())).toBe(true);
 });
 
-test('a token without a key id can have any key for signatures, whatever else the key set contains', async () => {
+test('a token without a key id is checked against all signing keys, and other members of the key set are ignored', async () => {
   const [edwards, encrypting] = [createKey(undefined, 'EdDSA'), createKey('encrypting')];
   const { accepts } = await start(keySet({ kty: 'new' }, null, { ...encrypting.jwk, use: 'enc' }, edwards.jwk, current.jwk, next.jwk));
 

@@ -33,7 +33,8 @@ export interface SigningKeysOptions {
 
 /**
  * The keys with which an identity provider signs tokens (JWKS). They are fetched again after `refreshMs`, and when a token has an unknown
- * key. A file is read again when it changes. As in Kafka, only a valid key set replaces the keys, so they outlive an outage.
+ * key. A file is read again when it changes. As in Kafka, only a valid key set replaces the keys, so logins keep working during an outage
+ * of the provider.
  */
 export class SigningKeys {
   readonly #options: SigningKeysOptions;
@@ -53,7 +54,7 @@ export class SigningKeys {
   }
 
   /**
-   * Yields the keys that may have signed a token; stop at the right one. A key or a token without an id matches every id.
+   * Yields the keys that may have signed a token. The caller stops at the right key. A key or a token without an id matches every id.
    * @throws KafkaError BROKER_NOT_AVAILABLE if the broker has never read a key set, so that it cannot tell whether a token is valid
    */
   async *candidates(id: string | undefined): AsyncGenerator<KeyObject> {

@@ -151,7 +151,7 @@ test.each([
   expect(new X509Certificate(broker.cert).checkPrivateKey(createPrivateKey({ key: key!, passphrase }))).toBe(true);
 });
 
-test('the error for a legacy key tells a wrong password from an unsupported encryption', async () => {
+test('a legacy key has different errors for a wrong password and for an unsupported encryption', async () => {
   await expect(read({ ...encryptWith('PBE-SHA1-RC4-128'), 'ssl.key.password': 'other' })).rejects.toThrow('ssl.key.password: ');
   await expect(read(encryptWith('PBE-SHA1-RC2-64'))).rejects.toThrow('Convert the key with: openssl pkcs8');
   await expect(read(encryptWith('PBE-SHA1-RC4-128', 100_001))).rejects.toThrow('Convert the key with: openssl pkcs8');

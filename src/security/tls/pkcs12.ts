@@ -10,8 +10,8 @@ interface Digest {
 type DeriveKey = (password: string, salt: unknown, id: number, iterations: number, bytes: number, digest?: Digest) => unknown;
 
 /**
- * Replaces the key derivation of node-forge with that of Node. In JavaScript, it blocks the event loop for a second, and a running broker
- * reads changed files.
+ * Replaces the key derivation of node-forge with Node's native one. The JavaScript version blocks the event loop for a second, also when a
+ * running broker reloads a changed file.
  */
 function useNativeKeyDerivation(): void {
   const deriveKey = (forge.pkcs12 as unknown as { generateKey: DeriveKey }).generateKey;

@@ -76,7 +76,7 @@ const faults = new Map([
 export function explainTlsFault(error: unknown): KafkaError {
   if (error instanceof KafkaError) return error;
   const code = isError(error) && 'code' in error ? String(error.code) : '';
-  // One of 256 wrong passwords gives a valid padding. OpenSSL then reports an invalid key.
+  // About 1 in 256 wrong passwords decrypts to a valid padding. OpenSSL then reports an invalid key.
   const fault =
     faults.get(code) ??
     `ssl.keystore.location: the certificate or the private key is not valid (${code || String(error)}). If the key is encrypted, check ssl.key.password`;

@@ -69,7 +69,7 @@ function remainderOf(batch: RecordBatch, rules: CleaningRules): Buffer | undefin
   return isLastBatchOfProducer(batch, rules) ? withoutRecords(batch) : undefined;
 }
 
-/** Holds one record at a time. Reads the batch a second time if it must be copied. */
+/** Compacts the records of a batch, with one record in memory at a time. Reads the batch a second time if it must be copied. */
 function* cleanRecords(batch: RecordBatch, rules: CleaningRules, memory: MemoryLease): Steps<CleanedBatch> {
   let keptCount = 0;
   let hasTombstones = false;

@@ -27,7 +27,8 @@ export interface DirtySection {
 /**
  * Finds the dirty section of a log, which always consists of whole segments. Returns undefined if there is nothing to compact. The dirty
  * section never includes the active segment, records above the last stable offset or the recovery point, or records younger than
- * min.compaction.lag.ms. It also waits for the bucket: a restore point must not lack a value because a later one has replaced it.
+ * min.compaction.lag.ms. It also excludes records that are not in the bucket yet, so that a restore point does not lose a value that a
+ * later record replaces.
  */
 export function findDirtySection(log: CompactableLog, now: number): DirtySection | undefined {
   const { config } = log;

@@ -61,7 +61,7 @@ export class LogCleaner {
     return this.#cleanings.run(() => this.#cleanLog({ ...defaultCleanerSettings, ...settings }));
   }
 
-  /** Runs another rewrite of segments between two compactions. It gets the signal of {@link stop}. */
+  /** Runs another rewrite of segments while no compaction is running. `rewrite` gets a signal that {@link stop} aborts. */
   runExclusively<Result>(rewrite: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
     return this.#cleanings.run(() => rewrite(this.#stop.signal));
   }
@@ -92,7 +92,7 @@ export class LogCleaner {
     let dirtiest: { log: PartitionLog; section: DirtySection } | undefined;
     for (const log of this.#logs()) {
       if (!isCompacted(log.config) || log.failure !== undefined || this.#uncleanable.has(log)) continue;
-      // Wait for the repair. A damaged value could otherwise outlive its tombstone.
+      // Skip a log with damaged ranges until it is repaired. A damaged value could otherwise outlive its tombstone.
       if (log.segments.damagedRanges.length > 0) continue;
       this.#rollOldSegment(log, now);
       const section = findDirtySection(log, now);

@@ -15,7 +15,7 @@ export interface WalkOptions {
   readonly signal: AbortSignal;
 }
 
-/** Creates a {@link WalkOptions.ioQuota}. Its burst is short, and only makes up for timers that fire late. */
+/** Creates a {@link WalkOptions.ioQuota}. The token bucket allows only a short burst, to make up for timers that fire late. */
 export function createIoQuota(): TokenBucket {
   return new TokenBucket(0.05);
 }

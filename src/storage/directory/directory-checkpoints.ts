@@ -25,7 +25,7 @@ interface DirectoryCheckpointOptions extends Pick<DirectoryCheckpointsOptions, '
   readonly file: OffsetCheckpoint;
   /** Returns the offset to save for a log; undefined if the checkpoint file needs no entry for the log. */
   readonly offsetOf: (log: PartitionLog) => bigint | undefined;
-  /** Whether each entry gets a {@link Stamp}, because a stale one could hide records, or make followers delete theirs. */
+  /** Whether each entry gets a {@link Stamp}. A stale entry could otherwise hide records, or make followers delete their records. */
   readonly isStamped?: boolean;
   /** Called before the checkpoint file is written, to fsync other files that must be on disk first. */
   readonly prepare?: () => Promise<void>;

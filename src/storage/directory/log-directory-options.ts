@@ -7,7 +7,7 @@ import type { LogConfig } from '../format/log-config.ts';
 export interface LogDirectoryOptions {
   platform: Pick<Platform, 'disk' | 'clock' | 'log' | 'random'>;
   path: string;
-  /** Identifies this run of the broker. The directory remembers it until the broker has stored its next epoch. */
+  /** Identifies this run of the broker. The data directory keeps the id until the broker has stored its next broker epoch. */
   incarnationId?: string;
   /** Configuration of topics for which {@link configFor} returns undefined. */
   config?: Partial<LogConfig>;
@@ -20,7 +20,7 @@ export interface LogDirectoryOptions {
   tailCacheBytes?: number;
   /** Memory for compaction and for searches by timestamp. Default: no limit. */
   decompression?: DecompressionAccount;
-  /** Whether Apache Kafka may have crashed in the directory, or opens it next; see {@link LogHost.savesRecentBatches}. */
+  /** Whether Apache Kafka may have crashed in the directory, or will open the directory next; see {@link LogHost.savesRecentBatches}. */
   isMigration?: boolean;
   /** Whether retention and compaction wait until records are in a bucket; see `ReplicaLog.uploaded`. */
   hasBucket?: boolean;

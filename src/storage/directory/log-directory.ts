@@ -85,7 +85,7 @@ const idleCheckMs = 30_000;
 const evictionCheckMs = 60_000;
 /** Full blocks stay in the tail cache for one to two of these intervals, unless newer batches need the space. */
 const tailExpiryMs = 30_000;
-/** Pause after saving an idle log, as a multiple of the time that this took. So saving takes at most a quarter of the time. */
+/** Pause after saving an idle log, as a multiple of the time that the save took. So saving takes at most a quarter of the time. */
 const idleSavePause = 3;
 
 /**
@@ -97,7 +97,7 @@ export class LogDirectory {
   readonly path: string;
   /** How long the fsyncs of the journal and of the logs took. */
   readonly syncTimes = new DurationHistogram();
-  /** Names of the last topics whose deletion this process has seen, also those without a replica here. */
+  /** Names of the most recently deleted topics that this process has seen, including topics without a replica on this broker. */
   readonly deletedTopics = new BoundedMap<string, true>(10_000);
   readonly monitor: DiskMonitor;
   readonly retentionClock: RetentionClock;
@@ -116,7 +116,7 @@ export class LogDirectory {
   readonly #usedLogs = new Set<PartitionLog>();
   readonly #addUsedLog = (log: PartitionLog) => void this.#usedLogs.add(log);
   readonly #failed = new Map<string, FailedPartition>();
-  /** If the disk ignores case: the names of the open and the failed partitions, by their lowercase name. */
+  /** Only on a case-insensitive disk: the names of the open and the failed partitions, by their lowercase name. */
   readonly #spellings = new Map<string, string>();
   readonly #missingOffsets = new WeakMap<PartitionLog, string>();
   /** Names of the partitions that were corrupt at startup. */
@@ -379,7 +379,7 @@ export class LogDirectory {
     try {
       await this.#checkpoints.removePartition(topic, partition);
       await this.#host.clock.scheduler.pause();
-      // The other name may have been taken during the waits.
+      // Check again, because a partition whose name differs only in case may have been created in the meantime.
       this.#assertStorable(topic, partition);
       const logConfig = config ?? this.#configOf(topic);
       log = this.#createLog({ topic, partition, topicId, config: logConfig });
@@ -470,7 +470,7 @@ export class LogDirectory {
       await this.checkpoint();
       await this.#health.runDiskOperation(() => unmarkSalvage(disk, directory));
     } catch (error) {
-      // If the data directory is closed or offline, its next start does this.
+      // Undo the salvage now. If the data directory is closed or offline, the next start undoes it.
       if (!this.#isClosing && !this.#health.failure) {
         const copy = this.#partitions.get(name);
         if (copy) this.#drop(name, copy);
@@ -583,7 +583,7 @@ export class LogDirectory {
   /**
    * Closes the data directory: flushes all logs and releases the lock. Writes the clean shutdown marker, unless there was an error or a log
    * is corrupt.
-   * @param options.brokerEpoch is stored in the marker (KIP-966). Without a registration, the marker keeps the epoch that it had
+   * @param options.brokerEpoch is stored in the marker (KIP-966). If the broker has not registered, the marker keeps its previous epoch
    */
   async close({ brokerEpoch = -1n }: { brokerEpoch?: bigint } = {}): Promise<void> {
     if (this.#closed) return;
@@ -653,7 +653,7 @@ export class LogDirectory {
     const lastRun = new LastRun({ disk, path, recoveryPoints, isStrict, incarnationId, isMigration, isCopy: this.#lock.isCopyOfLocked });
     this.#lastRun = lastRun;
     await lastRun.startRecovery();
-    // After the run marker, which remembers that this file was missing.
+    // Write the format number after the run marker, because the marker must first record that the format file was missing.
     await writeFormatNumber(disk, path);
     quarantine.load();
     const repairs = new Repairs({ disk, logger, quarantine, lastRun });
@@ -681,7 +681,7 @@ export class LogDirectory {
     await restoreFromJournal({ disk, clock, logger, directory: path, logs, failed: this.failedPartitions(), quarantineOutdated });
     await clock.scheduler.forEach(logs, (log) => loader.restoreHighWatermark(log));
     if (await loader.saveRecovered()) await this.#lastRun.finishRecovery();
-    // A log that cannot be read now may still have records to write again at the next start.
+    // Keep the marker while any log is unreadable, because the next start may still have to rewrite its records.
     if (hadFailure && this.#failed.size === 0) removeDiskFailureMarker(disk, this.path);
     this.#journal?.start();
     const ms = Math.round(clock.monotonic() - started);

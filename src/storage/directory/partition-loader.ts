@@ -18,8 +18,8 @@ import type { Repairs } from '../recovery/repairs.ts';
 import type { DirectoryCheckpoints } from './directory-checkpoints.ts';
 
 /**
- * How many bytes of records a start after a crash writes again, because they may not be on disk. Logs with flush=os may have many gigabytes
- * above their recovery points. All other logs together have at most the size of the journal and the writes of about a second.
+ * Maximum number of record bytes that recovery rewrites after a crash, because they may not be on disk. Logs with flush=os may have many
+ * gigabytes above their recovery points. All other logs together have at most the size of the journal and the writes of about a second.
  */
 const maxRewrittenBytes = 1024 * 1024 * 1024;
 /** Logs with at most this many bytes above their recovery points are always written again, for example the metadata log. */
@@ -91,7 +91,10 @@ export class PartitionLoader {
     }
   }
 
-  /** A full disk or a transient error do not mean that the log is corrupt. Otherwise, the broker would replace it with an empty log. */
+  /**
+   * Converts an error into the failure of a partition. A full disk or a transient error must not count as corruption, because the broker
+   * would replace the log with an empty one.
+   */
   #failureOf(error: unknown, directory: string): KafkaError {
     const { host, repairs } = this.#options;
     if (error instanceof CorruptLogError) return error;

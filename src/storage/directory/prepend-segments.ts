@@ -55,7 +55,8 @@ export async function prependSegment(
           ];
         append(batches);
       }
-      // Compaction has removed the last offsets. Recovery would take a gap between two segments for lost records.
+      // Fill the offsets that compaction has removed at the end with an empty batch. Recovery would mistake a gap between two segments for
+      // lost records.
       if (nextOffset < endOffset) append(buildEmptyBatch({ baseOffset: nextOffset, endOffset, leaderEpoch, timestamp: -1n }));
       await Promise.all(files.map((file) => file.sync()));
     } finally {

@@ -77,7 +77,7 @@ test('a log with an overwritten segment keeps the later records and their leader
   expect(log).toMatchObject({ highWatermark: 24n, lastEpoch: 2 });
 });
 
-test('a log whose last segment was overwritten reports the recovery point as the lowest possible end', async () => {
+test('if the last segment of a log was overwritten, the recovery point is reported as a lower bound of the log end offset', async () => {
   const world = startWorld();
   await writeLog(world);
   await overwrite(world, pathOf(18));
@@ -145,7 +145,7 @@ test('a transaction that is open before the damage is reported', async () => {
   expect(summary.openTransactionOffset).toBe(4n);
 });
 
-test('other damage than the accepted one leaves the partition corrupt, and a second salvage succeeds', async () => {
+test('if the damage differs from the accepted damage, the partition stays corrupt, and a second salvage succeeds', async () => {
   const world = startWorld();
   const content = await writeLog(world);
   await overwrite(world, pathOf(6));

@@ -68,7 +68,7 @@ export interface LogSummary {
 /** The outcome of a salvage that an operator has accepted. */
 export type AcceptedDamage = Pick<LogSummary, 'logEndOffset' | 'damagedRanges'>;
 
-/** The state of a log whose corruption a read has found. */
+/** Returns the state of an open log in which a read has found corruption. */
 export function stateOfOpenLog({ logStartOffset, highWatermark, logEndOffset, compaction }: PartitionLog): CorruptLogState {
   const { hasGaps, purgedTombstones } = compaction;
   return {
@@ -143,7 +143,7 @@ async function scan(log: CorruptLog, visit: Visit = () => undefined): Promise<Sc
   const damagedRanges: OffsetRange[] = [];
   /** The open transactions by producer id, oldest first. */
   const transactions = new Map<bigint, OpenTransaction>();
-  /** The producers whose abort marker may be lost. Their transactions are aborted, because a later commit would expose the records. */
+  /** The producers whose abort marker may be lost. Abort their transactions, because a later commit would expose the records. */
   const undecided = new Set<bigint>();
   const abort = (producerId: bigint, offset: bigint, leaderEpoch: number) => {
     const marker = buildLostMarker({ ...transactions.get(producerId)!, type: 'ABORT', offset }, leaderEpoch);
@@ -164,7 +164,8 @@ async function scan(log: CorruptLog, visit: Visit = () => undefined): Promise<Sc
         undecided.add(id);
         if (from < baseOffset) await visit(abort(id, from++, leaderEpoch));
       }
-      // The empty batches get the later leader epoch. So a follower with other records from an earlier epoch truncates them.
+      // Give the empty batches the leader epoch of the batch after the damage. A follower that has other records there from an earlier
+      // epoch then truncates them.
       for (; from < baseOffset; from += maxEmptyOffsets) {
         const endOffset = minOffset(baseOffset, from + maxEmptyOffsets);
         await visit(buildEmptyBatch({ baseOffset: from, endOffset, leaderEpoch, timestamp }));
@@ -183,7 +184,8 @@ async function scan(log: CorruptLog, visit: Visit = () => undefined): Promise<Sc
   const formerEndOffset = maxOffset(logEndOffset, maxOffset(log.endOffset, log.highWatermark));
   const hasItsEnd = formerEndOffset === logEndOffset && (log.isEndExact || !intact.isDamagedAtEnd);
   if (!hasItsEnd) openTransactionOffset ??= transactions.values().next().value?.currentTxnFirstOffset;
-  // No leader has written in the current leader epoch, so followers truncate their own records at these offsets.
+  // Write the abort markers in the current leader epoch. No leader has written in that epoch, so followers truncate their own records at
+  // these offsets.
   for (const [index, id] of [...(hasItsEnd ? undecided : transactions).keys()].entries())
     await visit(abort(id, intact.endOffset + BigInt(index), log.leaderEpoch));
   const summary = {
@@ -250,7 +252,7 @@ export function describeSalvage({ logEndOffset, damagedRanges }: AcceptedDamage)
 export async function markSalvage(log: CorruptLog): Promise<void> {
   const { disk, directory, topic, topicId, partition, isEndExact, hasGaps } = log;
   if (hasMarker(disk, directory)) return;
-  // The data directory forgets the journal entries of a log that is replaced.
+  // Copy the log's journal entries into its own directory, because the data directory drops the entries of a replaced log.
   await keepEntriesOf([log], { disk, directory, entries: readKeptEntries(disk, log.dataDirectory), isRestored: () => false });
   const offsets = Object.fromEntries(markerOffsets.map((name) => [name, String(log[name])]));
   await disk.replace(
@@ -275,7 +277,7 @@ export function readMarker(disk: Disk, directory: string): (CorruptLogState & Om
   }
 }
 
-/** The partition in a directory if its salvage was not completed. */
+/** Returns the partition in a directory if its salvage was not completed; otherwise undefined. */
 export function findUnsalvagedPartition(disk: Disk, directory: string): FailedPartition | undefined {
   const marker = readMarker(disk, directory);
   if (marker === undefined) return undefined;

@@ -8,7 +8,7 @@ import { freeMemory } from '#platform';
  */
 export class BlockMemory {
   readonly buffer: Buffer<ArrayBuffer>;
-  /** The cache is the first user. Each pending write to the log file is another. */
+  /** Reference count: one for the cache, and one for each pending write to the log file. */
   #users = 1;
   #isShared = false;
 

@@ -38,12 +38,15 @@ export class BufferedFile implements DiskFile {
   unwrittenBytes = 0;
   /** The write that is running in the background, and the file position where it started. There is never more than one. */
   #running: { readonly done: Promise<void>; readonly from: number } | undefined;
-  /** Counts the changes in the page cache, at their start and at their end. The content from before the file was opened counts as one. */
+  /**
+   * Change counter, incremented when a write to the page cache starts and when it ends. Starts at 1, for the content from before the file
+   * was opened.
+   */
   #changes = 1;
   /** The value of {@link #changes} at the start of the last successful fsync. */
   #syncedChanges = 0;
 
-  /** @param verifiedParts the parts that were verified before. Reads remove those that come from the disk again */
+  /** @param verifiedParts the parts that were verified before. A part is removed when it must be read from the disk again */
   constructor(file: PlatformFile, verifiedParts: VerifiedParts) {
     this.#file = file;
     this.#verifiedParts = verifiedParts;
@@ -180,7 +183,7 @@ export class BufferedFile implements DiskFile {
   async writeAndSync(): Promise<void> {
     const hasUnwritten = this.#unwritten.length > 0;
     if (hasUnwritten && !this.#writes!.hasSpaceFor(this)) throw new NoSpaceError(this.path);
-    // One call that also syncs its own bytes is enough if the rest of the file is on disk. This saves a switch to another thread.
+    // If the rest of the file is on disk, a single write that syncs its own bytes is enough. This saves a switch to another thread.
     if (hasUnwritten && this.#file.canWriteThrough && this.#changes === this.#syncedChanges && !this.#running)
       return this.#writeInBackground(true);
     await this.settle();
@@ -255,7 +258,8 @@ export class BufferedFile implements DiskFile {
     const end = position + length + maxReadAheadBytes;
     const pageStart = position - (position % maxPageBytes);
     if (length === 0 || !this.#verifiedParts.overlaps(pageStart, end) || this.#file.isInPageCache?.(position, length)) return;
-    // If only later pages are missing, the bytes before `position` stay verified. So a sequential reader does not affect those behind it.
+    // If only later pages are evicted, the bytes before `position` stay verified. So a sequential reader does not affect readers at lower
+    // positions.
     this.#verifiedParts.remove(this.#file.isInPageCache?.(position, 1) ? position : pageStart, end);
   }
 

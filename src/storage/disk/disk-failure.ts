@@ -9,7 +9,8 @@ export function markDiskFailure(disk: Disk, directory: string): void {
   try {
     disk.open(`${directory}/${ownFiles.diskFailure}`, 'create').close();
   } catch {
-    // The disk may accept no more files. Recovery then writes the records to the same files again, instead of replacing the files.
+    // Ignore the error, because the disk may accept no more files. Without the marker, recovery rewrites the records in place instead of
+    // replacing the files.
   }
 }
 

@@ -30,7 +30,7 @@ describe('disk monitor: fsyncs that do not complete', () => {
     return { world, lines, monitor, changes, pass };
   }
 
-  test('a sync that waits for a file of another program names that file', async () => {
+  test('if a sync waits for a file that another program holds, the report names that file', async () => {
     // This disk never ends the wait between two attempts.
     const { world, monitor, pass } = monitored({ ...startWorld(), disk: new SimulatedDisk({ schedule: () => {} }) });
     world.disk.makeDirectory('/data/orders-0');
@@ -68,7 +68,7 @@ describe('disk monitor: fsyncs that do not complete', () => {
     ]);
   });
 
-  test('a disk with fsyncs of 2 s does not hang, although checkpoints and queued fsyncs take twice as long', async () => {
+  test('a disk with fsyncs of 2 s does not count as hung, although checkpoints and queued fsyncs take twice as long', async () => {
     const { world, monitor, changes, pass } = monitored();
 
     for (const ms of [2000, 4000]) void monitor.trackSync(() => sleep(world.clock, ms));

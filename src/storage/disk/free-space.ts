@@ -34,7 +34,7 @@ const fullAfterFailedWriteMs = 10_000;
  */
 export type SpaceLevel = 'ample' | 'low' | 'reserved' | 'exhausted';
 
-/** The free bytes that new records can take before the disk counts as full, or stays so. */
+/** The number of free bytes that new records may use. The disk becomes or stays full if they use more. */
 export function spaceForRecords(freeBytes: number, totalBytes: number): number {
   return Math.max(0, freeBytes - reservedBytesOf(totalBytes) * recoveryFactor);
 }
@@ -51,7 +51,7 @@ export function findFullVolume(
   });
   for (const { disk, free, total } of measured) {
     if (free === undefined || total === undefined) continue;
-    // Volumes have no id here. Two of the same size count as one.
+    // Volumes have no id here, so treat two volumes of the same size as the same volume.
     const neighbors = measured.filter((other) => other.disk === disk && other.total === total);
     const neededBytes = neighbors.reduce((sum, { bytes }) => sum + bytes, 0);
     const availableBytes = spaceForRecords(free, total);
@@ -74,7 +74,7 @@ export class FreeSpace {
   readonly #path: string;
   readonly #unwrittenBytes: () => number;
   #freeBytes: number | undefined;
-  /** The records that were not in their log files at the last measurement. */
+  /** Size of the records that were not in their log files yet at the last measurement. */
   #promisedBytes = 0;
   #totalBytes: number | undefined;
   #lastWriteFailure: { readonly at: number; readonly freeBytes: number; readonly level: SpaceLevel } | undefined;

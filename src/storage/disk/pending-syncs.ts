@@ -33,7 +33,10 @@ export class PendingSyncs {
     return 0;
   }
 
-  /** Like {@link oldestMs}, but per fsync, and without the wait for earlier ones. A queue that advances is slow, but does not hang. */
+  /**
+   * Like {@link oldestMs}, but per fsync, and without the time spent waiting for earlier fsyncs. A queue that advances counts as slow, not
+   * as hung.
+   */
   get stalledMs(): number {
     const now = this.#now();
     let ofCheckpoints = 0;

@@ -48,8 +48,8 @@ export async function succeedsUnlessFull(path: string, write: () => Promise<void
 }
 
 /**
- * Marks a partition as flushed, and fsyncs its `partition.metadata`. Writes it again before, because an earlier fsync may have failed. Fsync
- * the partition directory first.
+ * Marks a partition as flushed, and fsyncs its `partition.metadata`. Rewrites the file first, because an earlier fsync may have failed. The
+ * caller must fsync the partition directory before this call.
  * @throws DiskError if the file cannot be opened
  */
 export async function syncPartitionMetadata(directory: string, options: RewriteOptions): Promise<void> {

@@ -2,16 +2,22 @@ import type { Clock } from '#platform';
 
 const minSampleIntervalMs = 250;
 const maxSamples = 9;
-/** The controller waits twice as long before it marks a disk as slow, so that the samples of one burst are not enough. */
+/**
+ * Maximum age of a sample. The controller waits twice as long before it marks a disk as slow, so that the samples of one burst are not
+ * enough.
+ */
 const maxSampleAgeMs = 6000;
 /** Interval of the timer that shows whether the event loop responds during a sample. */
 const tickMs = 20;
-/** Default size of Node's thread pool. If fsyncs get only one thread, the error stays below the ratio at which a disk counts as slow. */
+/**
+ * Default size of Node's thread pool. If fsyncs get only one thread, the measurement error stays below the ratio at which a disk counts as
+ * slow.
+ */
 const parallelSyncs = 4;
-/** A healthy disk also needs time for many bytes. So a long fsync is no sample while records arrive faster than 20 MB/s. */
+/** Do not sample a long fsync while records arrive faster than 20 MB/s, because even a healthy disk needs time for that many bytes. */
 const heavyLoad = { bytesPerMs: 20_000, longSyncMs: 50 };
 
-/** Measures how long the disk takes for an fsync. Waiting for a busy event loop, other fsyncs or many bytes does not count. */
+/** Measures the fsync latency of the disk. Excludes delays from a busy event loop, from other fsyncs and from large amounts of data. */
 export class SyncSampler {
   /** Size of the records that were appended since the last sample. */
   appendedBytes = 0;
@@ -32,7 +38,7 @@ export class SyncSampler {
     return durations.sort((a, b) => a - b)[(durations.length - 1) >> 1];
   }
 
-  /** For how long a sample has been due, without an fsync to take it from. Negative if none is due. */
+  /** Milliseconds for which a sample has been due while no fsync was available to measure. Negative if no sample is due. */
   get idleMs(): number {
     return this.#clock.monotonic() - this.#nextSampleAt;
   }

@@ -30,7 +30,7 @@ test('a new log uses the journal only after its first sync', () => {
   expect(durability.belongsInJournal(small, 1)).toBe(true);
 });
 
-test('records of a strict log count only when the recovery point is saved', () => {
+test('records of a strict log count as durable only when the recovery point is saved', () => {
   const durability = durabilityOf({ maxJournalAppendBytes: undefined, needsRecoveryPoint: true });
   durability.appended(2n, 0);
   durability.syncStarted();

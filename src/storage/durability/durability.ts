@@ -41,7 +41,10 @@ export interface DurabilityOptions {
   readonly isTruncating: boolean;
   /** `log.journal.max.append.bytes`; undefined if the log must not use the journal. */
   readonly maxJournalAppendBytes: number | undefined;
-  /** Whether records count only when the recovery point after them is saved. Recovery can then tell any corruption from a torn write. */
+  /**
+   * Whether records count as durable only once a recovery point above them is saved. Recovery can then tell any corruption from a torn
+   * write.
+   */
   readonly needsRecoveryPoint: boolean;
   readonly mode: 'fsync' | 'os';
 }
@@ -58,7 +61,7 @@ export class Durability {
   #syncingOffset = 0n;
   /** The fsynced journal frames end at this offset. */
   #journaledOffset = 0n;
-  /** Offsets that include all records that are missing from the journal. The hole is closed when `syncedOffset` reaches its end. */
+  /** The offset range that covers all records missing from the journal. The hole is closed when `syncedOffset` reaches its end. */
   #hole: { from: bigint; to: bigint };
   /** Records below this offset may have reached their log file late; see {@link mayDeferWrites}. */
   #deferredOffset = 0n;
@@ -152,7 +155,10 @@ export class Durability {
     this.#journaledBytesSinceSync = 0;
   }
 
-  /** The log's own files are fsynced. @param isTruncating whether a truncation is still not durable, because it has started later */
+  /**
+   * Call this when the log's own files are fsynced. @param isTruncating whether a truncation is still not durable, because it started after
+   * this sync
+   */
   synced(isTruncating: boolean): void {
     this.#syncedOffset = maxOffset(this.#syncedOffset, this.#syncingOffset);
     this.#isDirectoryDurable ||= this.#syncedOffset > 0n;
@@ -186,7 +192,7 @@ export class Durability {
   }
 
   #assertOrder(): void {
-    // With `needsRecoveryPoint`, synced records count only later.
+    // With `needsRecoveryPoint`, the synced offset may exceed the durable offset until the recovery point is saved.
     if ((this.#syncedOffset <= this.#durableOffset || this.#needsRecoveryPoint) && this.#durableOffset <= this.#logEndOffset) return;
     assert.fail(`offsets out of order: synced ${this.#syncedOffset}, durable ${this.#durableOffset}, end ${this.#logEndOffset}`);
   }
@@ -195,7 +201,10 @@ export class Durability {
     return this.#syncedOffset < this.#hole.to;
   }
 
-  /** After a change to flush.mode=os, earlier records may still be only in memory. */
+  /**
+   * Whether records in the page cache count as flushed. Right after a change to flush.mode=os they do not, because earlier records may
+   * still be only in memory.
+   */
   #trustsPageCache(): boolean {
     return this.mode === 'os' && this.#deferredOffset <= this.#syncedOffset;
   }

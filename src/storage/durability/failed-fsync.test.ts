@@ -264,7 +264,7 @@ async function bytesWrittenByStart(world: World, options: Partial<LogDirectoryOp
   return bytes;
 }
 
-test('a start writes only records again that may not be on disk', async () => {
+test('a start rewrites only the records that may not be on disk', async () => {
   const world = startWorld();
   const { directory, log } = await createLog(world);
   for (let index = 0; index < 100; index++) log.append(batchOf([`record ${index}`]), producer);

@@ -18,7 +18,7 @@ async function startLog() {
   return { world, directory, log, reports, append };
 }
 
-test('large appends are durable without the journal, and those of one turn share a sync', async () => {
+test('large appends are durable without the journal, and appends in the same event loop turn share a sync', async () => {
   const { world, reports, append } = await startLog();
 
   append(largeText);

@@ -6,7 +6,7 @@ import type { JournaledLog } from '../journal/journal-file.ts';
 import { closedLogError, type Segments } from '../segment/segments.ts';
 import { Durability } from './durability.ts';
 
-/** A log counts as busy if it has got one of about this many last large appends. */
+/** A log counts as busy if it received at least one of the most recent large appends. This is roughly how many appends are considered. */
 const busyWindowAppends = 256;
 
 export interface FlusherOptions {
@@ -41,7 +41,7 @@ export interface FlushListener {
  */
 export class Flusher {
   readonly options: FlusherOptions;
-  /** The logs for which a caller or a listener may wait. Idle logs stay, because changing the set for each batch is slow. */
+  /** The logs for which a caller or a listener may wait. Idle logs stay in the set, because changing it for each batch is slow. */
   readonly waitingLogs = new Set<LogFlusher>();
   readonly #syncs: Semaphore;
   #failure: KafkaError | undefined;
@@ -58,7 +58,10 @@ export class Flusher {
     return this.#failure;
   }
 
-  /** Rejects all pending and future flushes, because the data directory is offline or closed. Running fsyncs may hang, so nothing waits. */
+  /**
+   * Rejects all pending and future flushes, because the data directory is offline or closed. Does not wait for running fsyncs, because they
+   * may hang.
+   */
   fail(error: KafkaError): void {
     this.#failure ??= error;
     this.options.journal?.fail(error);
@@ -179,7 +182,7 @@ export class LogFlusher implements JournaledLog {
     return promise;
   }
 
-  /** Flushes until the whole log is flushed, and reports each step. Never calls the listener before it returns. Needs no promise per call. */
+  /** Flushes until the whole log is flushed, and reports each step to the listener, never synchronously. Allocates no promise per call. */
   flushInBackground(listener: FlushListener): void {
     const wasIdle = this.#listener === undefined;
     this.#listener = listener;
@@ -236,7 +239,7 @@ export class LogFlusher implements JournaledLog {
       await this.#segments.sync(this.#saveTruncation);
       syncTimes.observe(clock.monotonic() - startedAt);
       if (this.#flusher.failure) throw this.#flusher.failure;
-      // A closed log has skipped the fsyncs of its directory.
+      // Do not count a closed log as synced, because it has skipped the fsyncs of its directory.
       if (!this.#isClosed) this.durability.synced(this.#segments.isTruncating);
       if (this.#isStrict && !this.#isClosed) await this.#saveRecoveryPoint();
       callers?.resolve();
@@ -262,7 +265,7 @@ export class LogFlusher implements JournaledLog {
     try {
       await this.#flusher.options.saveRecoveryPoints();
     } catch (error) {
-      // The records are on disk, and recovery can start at the old recovery point.
+      // Ignore a full disk. The records are on disk, and recovery can start at the old recovery point.
       if (!(error instanceof NoSpaceError)) throw error;
     }
     this.durability.recoveryPointSaved();

@@ -93,7 +93,7 @@ export function batchSizeAt(bytes: Buffer, at: number): number {
   return bytes.readInt32BE(at + lengthFieldPosition) + logOverheadBytes;
 }
 
-/** Copies bytes into a batch whose length field matches them. */
+/** Returns a copy of the bytes as a batch, with the length field set to their actual size. */
 export function withOwnLength(bytes: Buffer): RecordBatch {
   const copy = Buffer.from(bytes);
   copy.writeInt32BE(bytes.length - logOverheadBytes, lengthFieldPosition);

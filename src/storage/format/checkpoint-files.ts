@@ -55,8 +55,8 @@ export function readOffsetCheckpoint(disk: Disk, path: string): PartitionOffset[
 }
 
 /**
- * A stamp is a second line, `orders@<topicId>@<epoch> 3 42`. Apache Kafka takes it for an unknown partition, and omits it when it writes
- * the file.
+ * A stamp is a second line, `orders@<topicId>@<epoch> 3 42`. Apache Kafka treats that line as an unknown partition, and omits it when it
+ * writes the file.
  */
 export function writeOffsetCheckpoint(disk: Disk, path: string, entries: readonly PartitionOffset[]): Promise<void> {
   return writeCheckpoint(

@@ -37,7 +37,8 @@ export async function writeFormatNumber(disk: Disk, directory: string): Promise<
   try {
     await disk.replace(path, Buffer.from(`${dataFormat}\n`));
   } catch (error) {
-    // Start on a full disk, to delete old records. This is safe only for format 1, which a missing file means too.
+    // Ignore a full disk, so that the broker can start and delete old records. This is safe only for format 1, because a missing file also
+    // means format 1.
     if (!(error instanceof DiskError && error.isDiskFull)) throw error;
   }
 }

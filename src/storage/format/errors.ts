@@ -47,7 +47,10 @@ export class NoSpaceError extends KafkaError {
   }
 }
 
-/** This disk cannot store a partition under its name, or cannot tell it from another partition. Other brokers may be able to. */
+/**
+ * This disk cannot store a partition under its name, or cannot tell the name from that of another partition. The disks of other brokers may
+ * be able to.
+ */
 export class PartitionNameError extends KafkaError {
   constructor(message: string) {
     super('KAFKA_STORAGE_ERROR', message);

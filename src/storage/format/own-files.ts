@@ -36,7 +36,10 @@ export const ownFiles = {
   successorLease: 'bucket.claim',
   /** Exists from before the first write of a restore until after the last one. */
   unfinishedRestore: 'unfinished-restore.json',
-  /** The restore of a secure cluster leaves this file. A broker that finds it does not start open, unless the operator asks for that. */
+  /**
+   * Written by the restore of a secure cluster. A broker that finds this file refuses to start without security, unless the operator asks
+   * for that.
+   */
   restoredSecureCluster: 'restored-secure-cluster',
 
   // security/, migrate/ and cli/

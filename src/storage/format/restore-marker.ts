@@ -1,7 +1,7 @@
 import type { Disk } from '#platform';
 import { ownFiles } from './own-files.ts';
 
-/** Says why no broker may start in a directory with a part of the restored records; undefined for other directories. */
+/** Explains why a broker must not start in a partly restored directory; undefined for other directories. */
 export function explainUnfinishedRestore(disk: Disk, directory: string): string | undefined {
   if (disk.stat(`${directory}/${ownFiles.unfinishedRestore}`) === undefined) return undefined;
   return `The restore into ${directory} has not finished. Run the same restore command again to continue it, or move the directory away.`;

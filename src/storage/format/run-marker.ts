@@ -13,7 +13,7 @@ export const outdatedBrokerEpoch = 0n;
 export interface RunMarker {
   /** -1n if it is unknown. */
   readonly brokerEpoch: bigint;
-  /** The incarnations since that epoch, oldest first. One of them may have registered, and crashed before it has stored its epoch. */
+  /** The incarnations since that epoch, oldest first. One of them may have registered, and then crashed before it stored its epoch. */
   readonly laterIncarnationIds: readonly string[];
   /** Whether recovery has not finished in a directory that Apache Kafka may have written. */
   readonly isRecovering?: boolean;

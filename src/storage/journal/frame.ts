@@ -127,7 +127,7 @@ export function otherFormatOf(read: (position: number, length: number) => Buffer
   const header = read(0, frameHeaderBytes);
   const digit = /^jrn(\d)/.exec(header.toString('latin1', magicAt))?.[1];
   if (digit === undefined || Number(digit) === journalFormat || header.length < frameHeaderBytes) return undefined;
-  // One flipped bit changes the digit, too. The next frame is then ours, and recovery reports the corruption.
+  // A flipped bit can change the digit too. In that case the next frame has our format, and recovery reports the corruption.
   const next = readFrameHeader(read(roundUpToBlocks(header.readUInt32BE(lengthAt)), frameHeaderBytes));
   return next?.sequence === Number(header.readBigUInt64BE(sequenceAt)) + 1 ? undefined : Number(digit);
 }
@@ -135,7 +135,7 @@ export function otherFormatOf(read: (position: number, length: number) => Buffer
 /** Whether a frame was written completely. @param frame at least all bytes of the frame */
 export function isIntactFrame(frame: Buffer): boolean {
   if (frame.readUInt32BE(crcAt) !== checksumOf(frame)) return false;
-  // A frame can have 10,000 entries. An array of them would live long enough to reach V8's old generation.
+  // Iterate without an array. A frame can have 10,000 entries, and such an array would live long enough to reach V8's old generation.
   for (const { records } of entriesOf(frame)) for (const batch of batchesIn(records)) if (!batch.isValidCrc()) return false;
   return true;
 }

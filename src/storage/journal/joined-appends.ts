@@ -1,8 +1,8 @@
 import type { Clock } from '#platform';
 
-/** With 1,000 logs, each append has a few kilobytes. */
+/** Size of the buffer. With 1,000 logs, each joined append has a few kilobytes. */
 const capacityBytes = 4 * 1024 * 1024;
-/** An append creates objects for all of its batches at once, so larger ones would need more memory again. */
+/** Maximum size of a joined append. An append creates objects for all of its batches at once, so a larger append would need more memory. */
 const maxJoinedBytes = 32 * 1024;
 /** Each part starts with the position of the next part of its log, or 0. The length of its records follows. */
 const lengthAt = 4;

@@ -71,7 +71,10 @@ test('records in the journal count as flushed as soon as earlier records that ar
   expect(log.flushedOffset).toBe(3n);
 });
 
-test.each([false, true])('records that arrive during a commit share the next one, and depend on it (it fails: %s)', async (firstFails) => {
+test.each([
+  false,
+  true,
+])('records that arrive during a commit share the next commit, and fail if the first one fails (it fails: %s)', async (firstFails) => {
   const world = startWorld();
   const syncs: (() => void)[] = [];
   delaySyncs(world, 'journal', () => new Promise((resolve) => syncs.push(resolve)));

@@ -99,7 +99,7 @@ export class Journal {
     this.#other = second!;
   }
 
-  /** Starts the journal, after that of the last run was removed. Until then, {@link add} returns false. */
+  /** Starts the journal. Call this after the journal of the last run was removed. Until then, {@link add} returns false. */
   start(): void {
     this.#isStarted = true;
   }
@@ -225,7 +225,7 @@ export class Journal {
       this.#shrinkTimer ??= this.#options.clock.after(shrinkDelayMs, () => this.#shrinkFrames());
   }
 
-  /** A running write keeps its bytes, because a frame only drops the reference to its buffer. */
+  /** Frees large frame buffers. This is safe during a write, because a frame only drops its reference to the buffer. */
   #shrinkFrames(): void {
     this.#shrinkTimer = undefined;
     this.#frame.shrink();
@@ -248,7 +248,8 @@ export class Journal {
   async #writeFrame(logs: ReadonlyMap<JournaledLog, bigint>): Promise<void> {
     // After the journal was removed, the records are in the log files.
     if (this.#frame.isEmpty || !this.#isStarted) return;
-    // Overwrite a failed frame first. If it is complete on disk, recovery would reject the other file for repeating its sequence number.
+    // Do not switch files before a failed frame is overwritten. If that frame is complete on disk, recovery would reject the other file for
+    // repeating its sequence number.
     if (this.#other.isUnused && this.#isActiveFull() && !this.#hasFailedFrame) this.#changeFile();
     const file = this.#active;
     [this.#frame, this.#writtenFrame] = [this.#writtenFrame, this.#frame];
@@ -266,7 +267,7 @@ export class Journal {
     this.#sequence++;
   }
 
-  /** Puts the truncations of a lost frame before the entries that were added since. Those may follow the truncations. */
+  /** Adds the truncations of a lost frame to the next frame. They go before the newer entries, which may depend on the truncations. */
   #repeatTruncations(lost: Buffer): void {
     const truncations = [...entriesOf(lost)].filter(({ records }) => records.length === 0);
     if (truncations.length === 0) return;

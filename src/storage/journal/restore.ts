@@ -116,7 +116,7 @@ async function planRestoration(options: RestoreOptions): Promise<{ restorations:
   for await (const entry of readEntries(options)) {
     const key = keyOf(entry);
     const log = logOf.get(key);
-    // The entries of an unreadable log are copied to another file.
+    // Count the entries of unreadable logs too, because they are copied to another file.
     if (log ? entry.to > log.logEndOffset : options.failed.length > 0) missingBytes += entry.records.length;
     if (!log) continue;
     let restoration = restorations.get(key);

@@ -44,7 +44,9 @@ export class LogCompaction {
     return this.#purgedTombstones;
   }
 
-  /** Saves that the log may have offset gaps. Recovery may not know yet that the topic is compacted, and would report the gaps. */
+  /**
+   * Saves that the log may have offset gaps. Otherwise recovery, which may not know yet that the topic is compacted, would report the gaps.
+   */
   async allowOffsetGaps(): Promise<void> {
     this.#cleanedOffset ??= this.#segments.logStartOffset;
     await this.#checkpoints.cleanedOffsets.save();

@@ -1,4 +1,4 @@
-/** What the rest of the broker can do with a log. Everything else in PartitionLog is for the data directory and the log cleaner. */
+/** The interface of a log for the rest of the broker. The other members of PartitionLog are for the data directory and the log cleaner. */
 import assert from 'node:assert/strict';
 import type { KafkaError, RecordBatch } from '#protocol';
 import type { FlushListener } from '../durability/flusher.ts';
@@ -81,7 +81,7 @@ export interface ReplicaLog extends Log {
   readonly config: LogConfig;
   /** read_committed consumers read up to this offset. */
   readonly lastStableOffset: bigint;
-  /** What the bucket has of this log; undefined without a bucket. Retention and compaction leave later records alone. */
+  /** How much of this log is in the bucket; undefined without a bucket. Retention and compaction do not touch later records. */
   uploaded: UploadedOffsets | undefined;
   /**
    * Set by replication. 'on': {@link logStartOffset} is only the start of the local records, and retention uses the local limits. 'starting':
@@ -111,12 +111,15 @@ export interface ReplicaLog extends Log {
    * @throws CorruptLogError
    */
   assertLastEpochAtMost(leaderEpoch: number): void;
-  /** Whether recovery, here or on a leader, has found no sign that the records before the log start offset were deleted on purpose. */
+  /**
+   * Whether the log start offset is a guess: recovery, here or on a leader, found no evidence that the earlier records were deleted on
+   * purpose.
+   */
   readonly isStartGuessed: boolean;
   /** Makes {@link isStartGuessed} true whenever the log starts at this offset. Durable when the promise resolves. @throws KafkaError */
   markGuessedStart(offset: bigint): Promise<void>;
   /**
-   * Marks the log as corrupt if {@link isStartGuessed}, and it lacks the records from `offset` on.
+   * Marks the log as corrupt if its start offset is a guess ({@link isStartGuessed}) and is above `offset`.
    * @throws CorruptLogError
    */
   assertStartsAtMost(offset: bigint): void;
@@ -128,7 +131,7 @@ export interface ReplicaLog extends Log {
 
 export interface UploadedOffsets {
   readonly endOffset: bigint;
-  /** This broker has itself read an entry of the bucket with this stable offset. Default: 0. */
+  /** The stable offset of a bucket entry that this broker has read itself. Default: 0. */
   readonly provenOffset?: bigint;
   /** All transactions with records below this offset have their marker in the bucket. */
   readonly stableOffset: bigint;

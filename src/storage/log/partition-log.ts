@@ -67,9 +67,11 @@ export class PartitionLog implements ReplicaLog {
   tiering: ReplicaLog['tiering'] = 'off';
   readonly #host: LogHost;
   readonly #usesReserve: boolean;
-  /** Undefined once the log has its own parts. Thousands of unused logs would need too much memory with them. */
+  /**
+   * Undefined once the log has its own parts. Unused logs share their parts, because thousands of separate ones would need too much memory.
+   */
   #used: PartitionLogOptions['used'] | undefined;
-  /** Call {@link #ownParts} before changing anything in them. */
+  /** Call {@link #ownParts} before changing these parts, because they may be shared. */
   #parts: LogParts;
   #config: LogConfig;
   #highWatermark: bigint;
@@ -182,7 +184,7 @@ export class PartitionLog implements ReplicaLog {
     return unstable < logStartOffset ? logStartOffset : unstable;
   }
 
-  /** With offset gaps, replicas and the bucket can disagree about the leader epoch of an offset. */
+  /** Returns -1 if the log has offset gaps, because replicas and the bucket can then disagree about the leader epoch of an offset. */
   get epochBeforeStart(): number {
     return this.#parts.compaction.hasGaps ? -1 : this.segments.epochBeforeStart;
   }
@@ -251,7 +253,8 @@ export class PartitionLog implements ReplicaLog {
   restore(records: Buffer): void {
     const { tail } = this.#ownParts();
     this.#writeAll(records, splitBatches(records));
-    // Nobody reads yet. Blocks that the cache evicts later would be garbage in V8's old generation.
+    // Do not cache these batches, because there are no readers yet. Blocks that the cache evicts later would be garbage in V8's old
+    // generation.
     tail.clear();
   }
 
@@ -274,7 +277,7 @@ export class PartitionLog implements ReplicaLog {
 
   read<Request extends ReadRequest>(request: Request): LogRead<RecordsFor<Request>> | Promise<LogRead<RecordsFor<Request>>> {
     if (this.failure) throw this.failure;
-    // The error for a wrong offset must name this log.
+    // Use the log's own parts for any offset but 0, because the error for an invalid offset must name this log.
     const { reader } = request.fetchOffset === 0n ? this.#parts : this.#ownParts();
     return reader.read(request) as LogRead<RecordsFor<Request>> | Promise<LogRead<RecordsFor<Request>>>;
   }
@@ -295,7 +298,7 @@ export class PartitionLog implements ReplicaLog {
   truncateFullyAndStartAt(offset: bigint, producerSnapshot?: Buffer): Promise<void> {
     return this.#truncate((segments) => {
       const entries = producerSnapshot && decodeProducerSnapshot(producerSnapshot);
-      // The snapshot may be a part of a large response.
+      // Copy the snapshot, because it may be a slice of a large response.
       segments.truncateFullyAndStartAt(offset, entries && Buffer.from(producerSnapshot!));
       if (entries) this.producers.reset(offset, this.#host.clock.now(), entries);
       this.#highWatermark = offset;
@@ -417,7 +420,7 @@ export class PartitionLog implements ReplicaLog {
     const uploadedOffset = minOffset(this.#highWatermark, this.uploaded?.endOffset ?? this.#highWatermark);
     const needsSpace = monitor.isFull || monitor.state === 'low';
     const retention = retentionOf(config, this.tiering === 'on');
-    // Keep a range that may have a transaction marker. Without its repair, the transaction would stay open forever.
+    // Keep a damaged range that may contain a transaction marker. If the range is never repaired, the transaction stays open forever.
     const undecided = needsSpace
       ? undefined
       : segments.damagedRanges.find(({ startOffset, undecidedFrom = startOffset }) => undecidedFrom < startOffset);
@@ -468,8 +471,8 @@ export class PartitionLog implements ReplicaLog {
   }
 
   /**
-   * Does the last flush of {@link close} in advance if nothing was appended since the previous call. Otherwise, a clean shutdown with
-   * thousands of logs would take many seconds.
+   * Does the last flush of {@link close} in advance if nothing was appended since the previous call. Without this early flush, a clean
+   * shutdown with thousands of logs would take many seconds.
    * @returns whether anything was written
    */
   async saveIfIdle(): Promise<boolean> {
@@ -512,7 +515,7 @@ export class PartitionLog implements ReplicaLog {
   }
 
   #findDeletableEnd(uploadedOffset: bigint, needsSpace: boolean): bigint {
-    // Readers of the bucket must find the end of each transaction there.
+    // Delete only below the last stable offset, because readers of the bucket must find the end of each transaction in the bucket.
     if (this.tiering === 'on') return minOffset(this.uploaded?.provenOffset ?? 0n, this.lastStableOffset);
     if (needsSpace) return this.#highWatermark;
     return this.tiering === 'starting' && this.uploaded !== undefined ? 0n : uploadedOffset;
@@ -614,7 +617,7 @@ export class PartitionLog implements ReplicaLog {
       if (aborted) segments.active.abortedTransactions.push(aborted);
     }
     flusher.appended(staged);
-    // With flush.mode=os, no flush makes the topic id durable.
+    // Fsync the topic id here, because with flush.mode=os no flush makes it durable.
     if (!hasFiles && this.#config.flush === 'os') background(segments.syncPartition(), this.#host.logger, 'fsync a new partition', 'debug');
   }
 
@@ -623,8 +626,9 @@ export class PartitionLog implements ReplicaLog {
   }
 
   /**
-   * Rejects a batch that has overtaken the producer's first one, which could never be appended after it (KAFKA-15591, I1). Unlike Kafka 4.5,
-   * exempts a recreated topic: producers continue their sequence there, and librdkafka and kafkajs never recover from the error.
+   * Rejects a batch that has overtaken the producer's first batch, because the first batch could then never be appended (KAFKA-15591, I1).
+   * Unlike Kafka 4.5, skips this check for a recreated topic: producers continue their sequence there, and librdkafka and kafkajs never
+   * recover from the error.
    */
   #checkFirstBatch({ producerId, baseSequence }: RecordBatch): void {
     if (baseSequence <= 0 || producerId < 0n || producerId >= firstDerivedProducerId || this.#host.deletedTopics.has(this.topic)) return;
@@ -669,7 +673,7 @@ export class PartitionLog implements ReplicaLog {
       const endOffset = truncate(segments);
       const leaderEpoch = epochs.epochOf(endOffset - 1n) ?? 0;
       const { logEndOffset } = segments;
-      // The bucket does not have the records that replace the truncated ones.
+      // Lower the uploaded offsets, because the bucket does not have the records that will replace the truncated ones.
       this.uploaded &&= {
         endOffset: minOffset(this.uploaded.endOffset, logEndOffset),
         stableOffset: minOffset(this.uploaded.stableOffset, logEndOffset),
@@ -704,7 +708,7 @@ export class PartitionLog implements ReplicaLog {
     try {
       this.#writeAll(records, splitBatches(records));
     } catch (error) {
-      // The log then ends before the gap, and the follower fetches from there.
+      // Ignore a full disk. The log then ends before the gap, and the follower fetches from there.
       if (!(error instanceof NoSpaceError)) throw error;
     }
   }

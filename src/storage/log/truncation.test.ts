@@ -329,7 +329,7 @@ describe('a follower whose next records were deleted on the leader', () => {
     expect(await contentOf(restarted)).toEqual(['500:a']);
   });
 
-  test('a power failure while the log starts again at a lower offset does not look like missing records', async () => {
+  test('a power failure while a log is reset to a lower start offset is not reported as missing records', async () => {
     const { world, directory, log } = await createFollowerLog();
     await log.truncateFullyAndStartAt(500n);
     const { syncDirectory } = world.disk;

@@ -3,9 +3,12 @@ import type { ProducerSnapshotEntry } from '../format/producer-snapshot.ts';
 import type { AbortedTransaction } from '../format/transaction-index.ts';
 import { type DamagedRange, findAffectedTransactions } from '../segment/damaged-ranges.ts';
 
-/** An idempotent producer has at most this many batches in flight to one leader. Apache Kafka remembers only as many. */
+/** An idempotent producer has at most this many batches in flight to one leader. Apache Kafka remembers only this many batches. */
 const maxInFlightBatches = 5;
-/** A remembered batch stops counting at this distance from the producer's last one, long before its sequence numbers come again. */
+/**
+ * Offset distance from the producer's last batch at which an older batch no longer counts for duplicate detection. This is long before the
+ * sequence numbers wrap around.
+ */
 const maxRetryDistance = 2n ** 30n;
 const maximumSequence = 0x7fffffff;
 const noSequence = -1;
@@ -54,9 +57,12 @@ export class ProducerStates {
   readonly #ongoing = new Map<bigint, bigint>();
   /** Transactions whose marker may still be above the high watermark, in the order of their markers. */
   #completed: CompletedTransaction[] = [];
-  /** The headers of damaged batches that the states lack. They may be wrong, so they never confirm a duplicate. */
+  /** The headers of damaged batches that are missing from the producer states. A header may be wrong, so it never confirms a duplicate. */
   #damaged: RecordBatch[] = [];
-  /** End of the last skipped range. A producer without a later batch may retry one from there, so it waits for the repair. */
+  /**
+   * End offset of the last skipped range. A producer without a later batch must wait for the repair, because it may be retrying a batch
+   * from that range.
+   */
   #unknownBelow: bigint | undefined;
   /**
    * Offset of the producer snapshot from which the states were loaded. A snapshot contains only open transactions, so completed
@@ -128,7 +134,7 @@ export class ProducerStates {
     else validateDataBatch(batch, state, origin === 'client' && !followsDamage);
   }
 
-  /** Accepts all producers again after an attempt to repair the skipped ranges, because writes must continue without a copy too. */
+  /** Accepts all producers again after an attempt to repair the skipped ranges. Writes must continue even if no intact copy was found. */
   stopWaitingForRepair(): void {
     this.#unknownBelow = undefined;
   }
@@ -224,7 +230,7 @@ export class ProducerStates {
       const last = this.#producers.get(entry.producerId)!.batches.findLast((batch) => batch.lastOffset < offset);
       const { lastSequence, lastOffset, offsetDelta } = last ?? { lastSequence: noSequence, lastOffset: -1n, offsetDelta: 0 };
       const currentTxnFirstOffset = entry.currentTxnFirstOffset < offset ? entry.currentTxnFirstOffset : -1n;
-      // Other producers are restored from the batches after the offset.
+      // Omit this producer, because replaying the batches after the offset restores it.
       if (last === undefined && currentTxnFirstOffset < 0n && entry.coordinatorEpoch < 0) continue;
       entries.push({ ...entry, lastSequence, lastOffset, offsetDelta, currentTxnFirstOffset });
     }
@@ -253,7 +259,7 @@ export class ProducerStates {
     }
   }
 
-  /** Takes the states of a replay that has reached the same offset. */
+  /** Replaces the producer states with those of a replay that has reached the same offset. */
   replaceWith(other: ProducerStates): void {
     const wasWaiting = this.#unknownBelow !== undefined;
     this.reset(other.endOffset, 0);
@@ -326,8 +332,8 @@ export function toProducerBatch(batch: RecordBatch): ProducerBatch {
 }
 
 /**
- * Remembers a batch, and keeps up to ten (I3). The last five of an earlier leader are evicted last, because Java's producer waits for their
- * responses while it sends any number of batches to the new leader.
+ * Remembers a batch, and keeps up to ten (I3). The last five batches of an earlier leader are evicted last. Java's producer may still wait
+ * for their responses while it sends any number of batches to the new leader.
  */
 function remember(state: ProducerState, batch: ProducerBatch): void {
   const { batches } = state;

@@ -38,7 +38,7 @@ function bytesOf(batches: FileBatches): Buffer {
 }
 
 describe.each(Array.from({ length: 20 }, (_, seed) => seed))('random log %i', (seed) => {
-  test('batches in the page cache are the batches that a read returns', async () => {
+  test('batches that are sent from the page cache equal the batches that a normal read returns', async () => {
     const { world, log } = await createRandomLog(seed);
     let found = 0;
     for (let attempt = 0; attempt < 100; attempt++) {
@@ -86,7 +86,7 @@ test('a corrupt batch is found before it is sent from the page cache', async () 
   await expect(readFileRange(log, 0n, maxBytes, log.logEndOffset)).rejects.toThrow('is corrupt');
 });
 
-test('batches that were verified are verified again if the page cache had to read them from the disk again', async () => {
+test('verified batches are verified again after the page cache has reloaded them from the disk', async () => {
   const { world, log } = await createRandomLog(1);
   const path = '/data/orders-0/00000000000000000000.log';
   expect(await readFileRange(log, 0n, maxBytes, log.logEndOffset)).toBeDefined();
@@ -125,7 +125,7 @@ test.each([
   batches.close();
 });
 
-test('after a check for evicted records, batches that another program has read from the disk again are verified again', async () => {
+test('batches are verified again if a check found them evicted, even if another program has since reloaded them', async () => {
   const { world, directory, log } = await createRandomLog(1);
   const path = '/data/orders-0/00000000000000000000.log';
   await directory.forgetEvictedRecords();

@@ -5,7 +5,7 @@ import type { Segment } from '../segment/segment.ts';
 import type { SegmentView } from '../segment/segment-view.ts';
 import type { Segments } from '../segment/segments.ts';
 
-/** Fewer bytes are read into memory, because then a response needs only one write. */
+/** Minimum size for sending from the page cache. Smaller results are read into memory, so that the response needs only one write. */
 const minFileBatchesBytes = 64 * 1024;
 /** How much to read at once when searching for the first batch. */
 const searchedBytes = 8 * 1024;
@@ -93,7 +93,7 @@ export function findFileBatches(
   }
 }
 
-/** Finds the last start of a batch at or before `maxPosition` that the index contains, so that all batches before it end before `upTo`. */
+/** Finds the last indexed batch boundary at or before `maxPosition`, such that all batches before the boundary end before `upTo`. */
 function findEnd(
   segment: Segment,
   nextBaseOffset: bigint | undefined,

@@ -161,7 +161,10 @@ export class LogReader implements FileBatchesOwner {
     });
   }
 
-  /** Ends a read_committed read before transactions whose markers may be damaged. @throws DamagedRangeError if it starts among them */
+  /**
+   * Limits a read_committed read to the offsets before transactions whose markers may be damaged. @throws DamagedRangeError if the read
+   * starts within such a transaction
+   */
   #limitToDecided(request: ReadRequest): ReadRequest {
     let { upTo } = request;
     for (const range of this.#options.segments.damagedRanges) {
@@ -173,7 +176,9 @@ export class LogReader implements FileBatchesOwner {
     return upTo === request.upTo ? request : { ...request, upTo };
   }
 
-  /** @throws DamagedRangeError if an earlier record may be in a range that the time index lacks */
+  /**
+   * Returns `found` unchanged. @throws DamagedRangeError if an earlier match may be in a damaged range that the time index does not cover
+   */
   #confirm(found: TimestampedOffset | undefined): TimestampedOffset | undefined {
     const { damagedRanges, logStartOffset } = this.#options.segments;
     const range = damagedRanges.find(({ undecidedFrom, endOffset }) => undecidedFrom !== undefined && endOffset > logStartOffset);
@@ -221,7 +226,7 @@ export class LogReader implements FileBatchesOwner {
     }
   }
 
-  /** Reads the batches of one segment, or takes them from the read ahead. Then reads ahead if the reader seems to be sequential. */
+  /** Reads the batches of one segment, or takes them from the read-ahead buffer. Then reads ahead if the reader seems to be sequential. */
   async #readFromFile(wanted: FileRead, request: ReadRequest): Promise<Buffer> {
     const { segments, tail, readAhead } = this.#options;
     const view = segments.view(wanted.fetchOffset);
@@ -234,7 +239,10 @@ export class LogReader implements FileBatchesOwner {
     return bytes;
   }
 
-  /** Compaction may have removed all batches from the offset to the end of its segment. */
+  /**
+   * Reads from the first segment with matching batches. Compaction may have removed all batches from the fetch offset to the end of its
+   * segment.
+   */
   async #readFirstSegment(view: SegmentView, wanted: FileRead): Promise<Buffer> {
     for (const segment of view.segments) {
       const read = await this.#readSegment(view, segment, wanted);
@@ -407,7 +415,8 @@ class ReadProgress {
     if (part.length > 0) this.#parts.push(part);
     this.#bytes += part.length;
     const hasEnough = this.#bytes >= Math.min(minBytes, maxBytes);
-    // A large read from a file has ended at `maxBytes` or at the end of its segment, as in Kafka. Another one would rarely add a batch.
+    // Stop after a large read from a file. It has ended at `maxBytes` or at the end of its segment, as in Kafka, so a further read would
+    // rarely add a batch.
     const isFull = !fillsMaxBytes || this.#bytes >= (isFromFile ? maxBytes / 2 : maxBytes);
     if (part.length === 0 || (hasEnough && isFull)) {
       this.isComplete = true;

@@ -30,8 +30,7 @@ interface Entry extends FileRead {
 /**
  * Reads the records that a consumer will probably request next, while the previous ones are sent to it. Otherwise a consumer of old records
  * would wait for the disk in each fetch. All logs of a data directory share the memory.
- *
- * A read ahead has no effects. If it fails or its view becomes stale, the consumer's own read finds out why.
+ * A read-ahead has no side effects. If it fails or its view becomes stale, the consumer's own read finds out why.
  */
 export class ReadAhead {
   readonly #clock: Clock;

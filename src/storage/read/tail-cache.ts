@@ -122,7 +122,7 @@ export class PartitionTail {
   discard(): void {
     if (this.#blocks.at(-1)?.used !== 0) return;
     this.#drop(this.#blocks.pop()!);
-    // The previous block may have been truncated, and a read may have returned the removed bytes.
+    // Start a new block for the next batches. The previous block may have been truncated, and a reader may still hold the removed bytes.
     this.#sealed = true;
   }
 

@@ -75,7 +75,7 @@ test('a changed magic in only the first frame of a journal counts as corruption'
   expect(directory.lastBrokerEpoch).toBe(0n);
 });
 
-test('a directory is refused and unlocked if its format rises just before the lock', () => {
+test('a directory is refused and unlocked if its format number increases just before it is locked', () => {
   const { disk } = startWorld();
   disk.makeDirectory('/data');
   const lock = disk.lock.bind(disk);

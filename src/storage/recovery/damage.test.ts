@@ -435,7 +435,7 @@ describe('failed disk operations', () => {
     }
   });
 
-  test('offsets that the disk cannot read are damaged until it can, but fail their partition at startup', async () => {
+  test('unreadable offsets count as damaged until the disk can read them again, but fail their partition at startup', async () => {
     const world = await logOfKilledProcess();
     const directory = await openDirectory(world);
     const log = directory.partition('orders', 0)!;

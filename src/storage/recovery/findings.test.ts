@@ -252,7 +252,9 @@ const cases: Record<FindingKind, Case> = {
   },
 };
 
-test.each(Object.entries(cases) as [FindingKind, Case][])('%s is reported, and handled as its row says', async (kind, expected) => {
+test.each(
+  Object.entries(cases) as [FindingKind, Case][],
+)('the finding %s is reported, and handled as its row in findingRows says', async (kind, expected) => {
   const { action, mayLoseRecords = false } = findingRows[kind];
   const stopped = await new Stopped(expected.topic ?? 'orders').create(expected.after);
   const { world, disk } = stopped;

@@ -1,6 +1,7 @@
 /**
- * Recovery is this table. The `inspect` functions only read files and return findings. `Repairs` carries out the findings, and is the only
- * code in recovery that removes or shortens files with records. docs/internals/storage.md shows the same rows.
+ * The table of findings that drives recovery. The `inspect` functions only read files and return findings. `Repairs` applies the action of
+ * each finding, and is the only code in recovery that removes or shortens files with records. docs/internals/storage.md shows the same
+ * rows.
  */
 import type { ByteRange } from './quarantine.ts';
 

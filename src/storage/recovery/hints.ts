@@ -13,7 +13,7 @@ interface Neighbours {
   epochAfter?: number;
 }
 
-/** Whether the entries give each batch from `from` up to `to` its own leader epoch. */
+/** Whether the entries match the leader epoch of each batch from `from` up to `to`. */
 export function confirmsEpochs(segments: readonly Segment[], entries: readonly EpochEntry[], from: bigint, to: bigint): boolean {
   if (from >= to) return true;
   const relevant = entries.filter(({ startOffset }, index) => startOffset < to && (entries[index + 1]?.startOffset ?? to) > from);

@@ -85,7 +85,7 @@ function inspectSwap({ disk, directory, names }: PartitionFiles, baseOffset: big
       ...derivedSuffixes.map((suffix) => segmentFileName(baseOffset, suffix)),
       ...replaced.map((offset) => segmentFileName(offset, '.log')),
     ];
-    // A copy that this program has written ends where a later segment starts. Any other copy may have lost its end.
+    // A compacted copy from this program ends where a later segment starts. A copy that ends elsewhere may be incomplete.
     const isConfirmed = nextOffset > baseOffset && segments.includes(nextOffset);
     const originals = isConfirmed ? files : [...files, segmentFileName(baseOffset, '.log')].filter((name) => names.includes(name));
     return {

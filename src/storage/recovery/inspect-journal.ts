@@ -77,7 +77,10 @@ export function outdatedJournal(path: string, logName: string): Finding {
   return { kind: 'outdatedJournal', path, detail: `${path} may have records that cannot be restored into ${logName}`, files: [path] };
 }
 
-/** A crash can tear only the frame that was being written. A later frame proves that the first one had been acknowledged. */
+/**
+ * Classifies unusable frames as torn or corrupt. A crash can tear only the frame that was being written, so a second frame proves that the
+ * first was acknowledged.
+ */
 function kindOf(unusableFrames: number): Finding['kind'] {
   return unusableFrames > 1 ? 'corruptJournal' : 'tornJournal';
 }

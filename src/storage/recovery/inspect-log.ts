@@ -57,11 +57,14 @@ export interface LogEvidence extends PartitionFiles, Pick<SegmentOptions, 'index
   readonly hasCleanedOffset: boolean;
   /** Whether the journal can continue the log from this offset on, at least up to another offset. */
   readonly isInJournal: (offset: bigint, upTo?: bigint) => boolean;
-  /** If set, every batch is checked, and this function gets the size of each segment afterwards. */
+  /** If set, every batch is checked, and this function is called with the size of each checked segment. */
   readonly verified?: (bytes: number) => void;
 }
 
-/** A log as it is after its findings are carried out. Only the findings are valid if one of them fails the log, or renames or creates a segment. */
+/**
+ * The state of a log after the actions of its findings. If a finding fails the log, or renames or creates a segment, only the findings are
+ * valid.
+ */
 export interface InspectedLog {
   readonly findings: readonly Finding[];
   /** Empty if the log needs a new segment at its log start offset. */
@@ -145,7 +148,8 @@ class Inspection {
       // A truncation was interrupted, or the page cache was lost.
       this.#removeBelowLogStart(segments.length, logStartOffset);
       logEndOffset = logStartOffset;
-      // The lost records may have had later leader epochs. With a stale epoch, a leader would keep reporting that its followers diverge.
+      // Clear the leader epochs, because the lost records may have had later ones. With a stale epoch, a leader would keep reporting that
+      // its followers diverge.
       this.#epochs.clear();
     }
     if (segments.length === 0) this.#producers.reset(logEndOffset, now);
@@ -206,8 +210,8 @@ class Inspection {
       this.#add('unknownLogStart', segments[0]!.location, `${directory} starts at offset ${first}`);
       return first;
     }
-    // An empty segment makes the gap a damaged range. Above the recovery point, it would look like a lost write.
-    // Take the name of the lost segment if its index is left, because the log start offset may be within a batch.
+    // Create an empty segment, which turns the gap into a damaged range. Do not do this above the recovery point, where it would look like
+    // a lost write. Use the name of the lost segment if its index remains, because the log start offset may be within a batch.
     const base = offsetsOfFiles(names, '.index').findLast((offset) => offset <= expected) ?? expected;
     const isRange = first <= recoveryPoint && truncated === undefined && first - base <= maxRelativeOffset;
     const create = { path: `${directory}/${segmentFileName(base, '.log')}`, bytes: Buffer.alloc(0) };
@@ -359,7 +363,10 @@ class Inspection {
     return this.#wasCompacted && !segment.hasProvisionalIndexes && this.#followsKafka;
   }
 
-  /** The first start may have failed to read this log. Its newest snapshot is then still that of Apache Kafka, without a stamp. */
+  /**
+   * Whether Apache Kafka wrote this log last. If our first start failed to read the log, its newest snapshot is still Kafka's, without a
+   * stamp.
+   */
   get #followsKafka(): boolean {
     const { disk, directory, names, followsKafka } = this.#evidence;
     const newest = offsetsOfFiles(names, '.snapshot').at(-1);
@@ -412,7 +419,10 @@ class Inspection {
     }
   }
 
-  /** Continues a segment after invalid bytes that are no torn write. @returns false if their offsets or leader epochs are unknown */
+  /**
+   * Skips invalid bytes that are not a torn write, and continues with the segment. @returns false if their offsets or leader epochs are
+   * unknown
+   */
   #skipDamage(index: number, file: DiskFile, fault: string): boolean {
     const { isStrict, recoveryPoint } = this.#evidence;
     if (isStrict) return false;
@@ -455,7 +465,7 @@ class Inspection {
     saved.truncateFromStart(startOffset);
     const last = saved.epochOf(endOffset) ?? -1;
     const fitsOwn = own !== undefined && (own <= last || hasFlippedHighBit(own, last));
-    // The leader epochs are saved before the recovery point.
+    // The checkpoint is reliable below the recovery point, because the leader epochs are saved before the recovery point.
     const isConfirmed = after === undefined ? fitsOwn || this.#endsBelowRecoveryPoint(index) : after === last;
     if ((saved.entries[0]?.epoch ?? -1) >= before && isConfirmed) return saved.entries.filter((entry) => entry.startOffset < endOffset);
     return own !== undefined && own >= before && (own === after || (head && own === before)) ? [{ epoch: own, startOffset }] : undefined;
@@ -479,7 +489,7 @@ class Inspection {
     if (saved === epoch) return undefined;
     const next = this.#epochAt(index, position + sizeInBytes, { checkCrc: true });
     if (next === undefined) {
-      // The leader epochs are saved before the recovery point.
+      // The checkpoint is reliable below the recovery point, because the leader epochs are saved before the recovery point.
       const isFlipped = baseOffset < (this.#evidence.recoveryPoint ?? 0n) && saved !== undefined && hasFlippedHighBit(epoch, saved);
       return isFlipped ? `a batch with leader epoch ${epoch}, expected ${saved}` : undefined;
     }
@@ -519,7 +529,7 @@ class Inspection {
     }
   }
 
-  /** Indexes are written by a flush. So those of the later segments show that the recovery point may be stale. */
+  /** Classifies a lost write. Only a flush writes indexes, so a later segment with indexes shows that the recovery point may be stale. */
   #kindOfLostWrite(later: readonly Segment[]): FindingKind {
     return !this.#evidence.isStrict && later.some((each) => each.size > 0 && this.#indexed.has(each)) ? 'shortenedLog' : 'lostWrite';
   }
@@ -539,7 +549,8 @@ class Inspection {
         this.#add('missingOffsets', path, detail, { isDamagedRange: segment !== undefined && previous.damage.missing !== undefined });
       } else if (segment) {
         previous.damage.remove((range) => range === previous.damage.missing);
-        // Close the gap, because the next start would take it for damage. Only its name holds the offset of an empty last segment.
+        // Close the gap, because the next start would mistake it for damage. Do not rename an empty last segment, because only its name
+        // holds its offset.
         const canRename = (segment.size > 0 || segment !== this.#segments.at(-1)) && segment.endOffset - from <= maxRelativeOffset;
         const start = `${directory}/${segmentFileName(from, '.log')}`;
         const bytes = buildEmptyBatch({
@@ -572,7 +583,8 @@ class Inspection {
   #confirmsSnapshot(offset: bigint): boolean {
     const { disk, directory, topicId } = this.#evidence;
     if (this.#segments.length === 0 || this.#corruptSnapshots.has(offset)) return false;
-    // The snapshot may lack damaged batches that an operator has restored since. Only that of the first segment cannot be rebuilt.
+    // Drop a provisional snapshot, because it may lack damaged batches that an operator has since restored. Keep the snapshot of the first
+    // segment, which cannot be rebuilt.
     const provisional = this.#firstProvisionalOffset;
     if (provisional !== undefined && offset >= provisional && offset > this.#segments[0]!.baseOffset) return false;
     return confirmsSnapshot(
@@ -620,7 +632,10 @@ class Inspection {
   }
 }
 
-/** A stale checkpoint could explain a small difference between two leader epochs. */
+/**
+ * Whether two leader epochs differ in exactly one high bit. Low bits do not count, because a stale checkpoint could explain a small
+ * difference.
+ */
 function hasFlippedHighBit(epoch: number, savedEpoch: number): boolean {
   const bits = epoch ^ savedEpoch;
   return bits >= 256 && isOneBit(bits);

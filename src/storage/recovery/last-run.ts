@@ -31,7 +31,10 @@ export interface LastRunOptions {
 /** How the last run in a data directory has ended, and what the controller must know about it. The constructor only reads. */
 export class LastRun {
   readonly ending: Ending;
-  /** Whether files show that Apache Kafka has used the directory since the last complete recovery. A lost file of ours does not show that. */
+  /**
+   * Whether files show that Apache Kafka has used the directory since the last complete recovery. The loss of one of our own files is not
+   * such evidence.
+   */
   readonly followsKafka: boolean;
   readonly findings: Finding[] = [];
   readonly #options: LastRunOptions;
@@ -59,7 +62,7 @@ export class LastRun {
       // A copy of a new directory is older than its first registration, so its epoch is not unknown.
       brokerEpoch: (running ?? shutdown)?.brokerEpoch ?? (partitions.length === 0 && !hasCrashed ? outdatedBrokerEpoch : -1n),
       laterIncarnationIds: [...(running?.laterIncarnationIds ?? []), ...this.#ownIds],
-      // If recovery is interrupted, the next start must not know more than this one.
+      // Persist this, so that the next start is just as cautious if this recovery is interrupted.
       isRecovering: this.ending === 'unknown' || this.followsKafka || recoveryPoints === undefined,
     };
 
@@ -67,7 +70,7 @@ export class LastRun {
     if (isCopy) add('copiedDirectory', `${path} was copied while its broker was running, or after a crash`);
     if (shutdown && hasCrashed) add('staleCleanShutdown', `${path} has a clean shutdown marker, and files of a running broker`);
     if (!recoveryPoints && partitions.length > 0) add('missingRecoveryPoints', `${path}/${recoveryPointFile} is missing or corrupt`);
-    // The broker itself renames a directory to `-delete` first.
+    // Count a `-delete` directory as present, because the broker itself has renamed it.
     const present = new Set(names.map((name) => name.replace(/\.[^.]+-delete$/, '')));
     const missing = (recoveryPoints ?? [])
       .flatMap(({ topic, partition, offset }) => (offset > 0n ? partitionDirectoryName(topic, partition) : []))

@@ -174,7 +174,7 @@ describe.each(endings)('after a %s', (ending) => {
 test.each([
   { journal: 'all later records', lacksOne: false },
   { journal: 'only some later records', lacksOne: true },
-])('an emptied segment costs no later segment if the journal has $journal', async ({ lacksOne }) => {
+])('an emptied segment does not cause the loss of later segments if the journal has $journal', async ({ lacksOne }) => {
   const bench = await new Bench().create(kinds[1]!, { journalFileBytes: 1024 * 1024 });
   const { log } = bench;
   if (lacksOne) {
@@ -249,7 +249,7 @@ describe('a log of ours that Apache Kafka has compacted', () => {
     { evidence: "Kafka's snapshot", leave: snapshotOfKafka },
     { evidence: 'the missing format file', leave: (bench: Bench) => bench.remove(/kafka-lite-format/) },
     { evidence: 'a crash before adopt', leave: (bench: Bench) => bench.remove(/cleanshutdown/), isMigration: true },
-  ])('is intact by $evidence, and later damage is found', async ({ leave, isMigration = false }) => {
+  ])('counts as intact given $evidence, and later damage is found', async ({ leave, isMigration = false }) => {
     const { bench, expected } = await compactLikeKafka();
     leave(bench);
 

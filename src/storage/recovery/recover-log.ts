@@ -16,7 +16,7 @@ export interface RecoveryOptions {
   readonly carryOut: (findings: readonly Finding[]) => Promise<void>;
   /** Whether the last run ended after a disk error, so that files must be replaced with copies. */
   readonly hadFailure: boolean;
-  /** Whether there is time to write this many bytes again that may not be on disk. Ignored if `hadFailure` is true. */
+  /** Whether there is time to rewrite this many bytes that may not be on disk. Ignored if `hadFailure` is true. */
   readonly mayRewrite: (bytes: number) => boolean;
 }
 
@@ -59,7 +59,10 @@ export async function recoverLog(evidence: LogEvidence, options: RecoveryOptions
   return recovered;
 }
 
-/** The next checkpoint makes a guessed log start offset look certain, and followers would then delete their earlier records (C3). */
+/**
+ * Saves that the log start offset is only a guess. Otherwise the next checkpoint would make it look certain, and followers would delete
+ * their earlier records (C3).
+ */
 async function rememberGuess({ findings, logStartOffset }: InspectedLog, { disk, directory, names }: LogEvidence): Promise<boolean> {
   const name = segmentFileName(logStartOffset, guessedStartSuffix);
   if (!findings.some(({ kind }) => kind === 'unknownLogStart')) return names.includes(name);
@@ -76,7 +79,7 @@ async function inspectAndRepair(evidence: LogEvidence, { carryOut }: RecoveryOpt
       names = disk.list(directory);
     }
     const log = inspectLog({ ...evidence, names });
-    // With other segments, the indexes must be built again.
+    // If a finding renames or creates a segment, inspect the log again, because the indexes must be rebuilt.
     first = log.findings.filter(({ rename, create }) => rename ?? create);
     if (first.length > 0) continue;
     await carryOut(log.findings);
@@ -85,8 +88,8 @@ async function inspectAndRepair(evidence: LogEvidence, { carryOut }: RecoveryOpt
 }
 
 /**
- * Writes the records and producer snapshots again that may be only in the page cache. The records are fsynced later. The snapshots cannot be
- * rebuilt after retention has deleted their segments.
+ * Rewrites the records and producer snapshots that may be only in the page cache. The records are fsynced later. The snapshots are included
+ * because they cannot be rebuilt after retention has deleted their segments.
  */
 async function rewriteUnsynced(
   log: RecoveredLog,
@@ -96,7 +99,8 @@ async function rewriteUnsynced(
   const { segments, snapshots, syncedOffset: from, logEndOffset } = log;
   const options = { disk, copy: hadFailure };
   const endOf = (index: number) => segments[index + 1]?.baseOffset ?? logEndOffset;
-  // A truncation or a failed write may have shortened a file that has no unsynced records. No later sync would include that file.
+  // Fsync these files now. A truncation or a failed write may have shortened a file that has no unsynced records, and no later sync would
+  // include it.
   for (const segment of segments.filter((_, index) => endOf(index) === from)) {
     const file = segment.open();
     await fsync(file.path, () => file.sync()).finally(() => segment.release());

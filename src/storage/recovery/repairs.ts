@@ -33,7 +33,7 @@ export class Repairs {
     const { disk, logger, lastRun } = this.#options;
     const failure = findings.find(({ kind }) => findingRows[kind].action === 'fail');
     if (failure) throw this.fail(failure);
-    // Save this first, because a repair removes the evidence.
+    // Save possible losses first, because a repair removes the evidence.
     for (const { kind, partitions } of findings) {
       if (!findingRows[kind].mayLoseRecords) continue;
       const names = partitions ?? (owner === journalOwner ? undefined : [partitionDirectoryName(owner.topic, owner.partition)]);
@@ -41,7 +41,8 @@ export class Repairs {
     }
     for (const finding of findings) {
       const { action, means, isNormal } = findingRows[finding.kind];
-      // Thousands of partitions can have the same normal finding, for example after a run of Apache Kafka.
+      // Log a repeated normal finding at a lower level. Thousands of partitions can have the same one, for example after a run of Apache
+      // Kafka.
       const level = isNormal ? (this.#logged.has(finding.kind) ? 'debug' : 'info') : 'warn';
       this.#logged.add(finding.kind);
       logger[level]({ finding: finding.kind, file: finding.path }, `${finding.detail}: ${means}`);
@@ -79,7 +80,7 @@ export class Repairs {
     const isEmpty = content.files.length + content.ranges.length === 0;
     // A lost end of a log leaves no bytes. Its directory has only the reason, so that `doctor` reports the loss.
     if ((isEmpty && kind !== 'shortenedLog') || (await quarantine.add(owner, reason, content)) || isEmpty) return;
-    // The journal must be replayed even on a full disk, so only a log can wait for the next start.
+    // On a full disk, fail a log and leave it to the next start. The journal cannot wait, because it must be replayed even on a full disk.
     if (kind === 'shortenedLog' || kind === 'damagedEnd')
       throw new DiskError('ENOSPC', path, `the disk has no space to set aside the end of ${path}`);
     logger.error({ finding: kind, file: path }, 'the disk is full: removing bytes that cannot be used, without setting them aside');

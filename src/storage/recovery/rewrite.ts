@@ -7,8 +7,7 @@ import type { Segment } from '../segment/segment.ts';
 const copiedAtOnce = 1024 * 1024;
 
 /**
- * Writes the records of a segment again that may not be on disk. Call this after a crash, before the file is fsynced.
- *
+ * Rewrites the records of a segment that may not be on disk. Call this after a crash, before the file is fsynced.
  * After a failed fsync, Linux marks the pages as clean although they are not on disk ("fsyncgate"). A restarted broker can still read them,
  * but its fsync would succeed without writing them. Writing the same bytes again makes the pages dirty, so that the next fsync writes them.
  * @param segment a recovered segment whose log file is closed

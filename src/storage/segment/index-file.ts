@@ -3,7 +3,7 @@ import { crc32c } from '#protocol';
 
 const maxEntriesPerPage = 512;
 const minEntriesPerPage = 2;
-/** A cache has one entry per page for each this many bytes of its size. So even a small cache holds many pages. */
+/** An index page has one entry for every this many bytes of cache size. So even a small cache holds many pages. */
 const cacheBytesPerPageEntry = 2048;
 /** Memory for the objects around a cached page. The pages of small segments are much smaller than this. */
 const pageOverheadBytes = 512;
@@ -206,7 +206,7 @@ export class IndexFile {
     const page = this.#pages.get(index);
     if (page !== undefined) return page.subarray(0, bytes);
     const first = this.#entryOf(this.#firstEntries, index);
-    // The last entry of a time index has the maximum timestamp, on which retention relies.
+    // Keep the last entry too, because in a time index it has the maximum timestamp, on which retention relies.
     return Buffer.concat(index === this.#pageCount - 1 && bytes > first.length ? [first, this.#lastEntry!] : [first]);
   }
 

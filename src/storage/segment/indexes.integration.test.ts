@@ -107,7 +107,7 @@ test('indexes without checksums, as Apache Kafka writes them, are rebuilt once',
 });
 
 describe.each(['.index', '.timeindex'] as const)('a %s file that is damaged while the broker runs', (suffix) => {
-  test.each(['deleted', 'corrupt'])('makes no lookup or truncation wrong if it is %s', async (damage) => {
+  test.each(['deleted', 'corrupt'])('does not cause a wrong lookup or truncation if it is %s', async (damage) => {
     const { world } = await createClosedLog();
     const { log } = await reopenLog(world);
     if (damage === 'deleted') world.disk.remove(firstSegment + suffix);

@@ -69,7 +69,10 @@ export class Segment implements ReadableSegment {
   lastEpoch = -1;
   /** Whether the indexes in memory have changed since the index files were written. */
   hasUnsavedIndexes = true;
-  /** Whether the `.checksum` file says that the indexes were built without damaged batches of this or an earlier segment. */
+  /**
+   * Whether the `.checksum` file marks the indexes as provisional: they were built while batches of this or an earlier segment were
+   * damaged.
+   */
   hasProvisionalIndexes = false;
   /** Parts of the log file that were verified, or written by this process, and not read from the disk again since then. */
   readonly verifiedParts = new VerifiedParts();
@@ -360,7 +363,8 @@ export class Segment implements ReadableSegment {
     this.timeIndex.file.replace(timeIndex);
     this.#continueAfterIndexes();
     this.#markIndexesAsWritten();
-    // The garbage collector would keep the indexes of many segments in memory. Smaller buffers may be in Node's shared pool.
+    // Free the buffers now, because the garbage collector would keep the indexes of many segments in memory. Skip small buffers, which may
+    // be in Node's shared pool.
     for (const bytes of [index, timeIndex]) if (bytes.length >= Buffer.poolSize) freeMemory(bytes);
     return true;
   }
@@ -407,11 +411,11 @@ export class Segment implements ReadableSegment {
   }
 
   /**
-   * Returns the content of the `.checksum` file: the CRC-32C of each index file, which Kafka's format lacks. The size of the log file and its
-   * last batch detect indexes that are intact, but belong to other records.
+   * Returns the content of the `.checksum` file: the CRC-32C of each index file, which Kafka's format lacks. It also covers the size of the
+   * log file and its last batch, to detect intact indexes that belong to other records.
    */
   #checksumOf(indexFiles: readonly Buffer[]): Buffer {
-    // Inverted, so that the zeros of a torn checksum never match the empty files of a torn write.
+    // Invert the CRCs, so that the zeros of a torn checksum file never match the empty index files of a torn write.
     const crcs = indexFiles.map((file) => ~(file.length === 0 ? 0 : crc32c(file)));
     const values = [...crcs, this.size, this.relative(this.endOffset), this.lastEpoch, this.#lastCrc];
     const bytes = Buffer.alloc(4 * values.length);
@@ -419,7 +423,9 @@ export class Segment implements ReadableSegment {
     return bytes;
   }
 
-  /** Confirms no index, but shows that this program has written the segment. */
+  /**
+   * Content of the `.checksum` file for provisional indexes. It validates no index, but shows that this program has written the segment.
+   */
   get #provisionalChecksum(): Buffer {
     return Buffer.from(`provisional ${this.size}\n`);
   }

@@ -86,14 +86,14 @@ export class Segments {
   #logStartOffset: bigint;
   /** The log start offset in the checkpoint file. Only segments below it may be deleted. */
   #savedLogStartOffset: bigint;
-  /** After a truncation has lowered the log start offset, the earlier one, until the removal of the old segments is durable. */
+  /** The log start offset from before a truncation lowered it. Kept until the removal of the old segments is durable. */
   #startOfOldSegments = 0n;
   #logStartEpoch: number;
   #logEndOffset: bigint;
   /** The open log file of the active segment; undefined if a new log has no files yet. */
   #activeFile: BufferedFile | undefined;
   #isClosed = false;
-  /** Saves reading the first snapshot for each read of a tiered log. */
+  /** Cached result of {@link epochBeforeStart}, so that a tiered log does not read its first snapshot for each read. */
   #beforeStart: { readonly segment: Segment; readonly epoch: number } | undefined;
 
   // The changes that are not durable yet:
@@ -132,7 +132,7 @@ export class Segments {
     for (const segment of this.#list.slice(0, -1)) if (segment.hasUnsavedIndexes) this.#addUnsynced(segment);
   }
 
-  /** The segments, oldest first. Use {@link view} to keep them during a wait. */
+  /** The segments, oldest first. Use {@link view} to hold them across an asynchronous operation. */
   get list(): readonly Segment[] {
     return this.#list;
   }
@@ -151,7 +151,10 @@ export class Segments {
     return this.#startOfOldSegments > this.#logStartOffset ? this.#startOfOldSegments : this.#logStartOffset;
   }
 
-  /** No record that the log start offset has deleted had a higher leader epoch. Recovery recognizes later records with the same offsets by it. */
+  /**
+   * Upper bound for the leader epochs of the records deleted below the log start offset. Recovery uses it to recognize newer records at the
+   * same offsets.
+   */
   get logStartEpoch(): number {
     return this.#logStartEpoch;
   }
@@ -375,10 +378,10 @@ export class Segments {
   }
 
   /**
-   * Removes the batch that contains `offset`, and all later ones. New batches go into a new segment, because lost sectors read as zeros
-   * only in a file that was never longer. Empties the log if that batch starts below the log start offset.
-   * @returns the offset up to which the log had no removed records. After an offset gap, it is above the new log end offset, because a
-   * segment never ends with a gap: recovery would take it for lost records
+   * Removes the batch that contains `offset`, and all later ones. Empties the log if that batch starts below the log start offset. New
+   * batches go into a new segment, because lost sectors read as zeros only in a file that was never longer.
+   * @returns the offset below which no records were removed. After an offset gap, this is above the new log end offset. A segment never
+   * ends with a gap, because recovery would mistake the gap for lost records
    * @throws CorruptLogError
    */
   truncateTo(offset: bigint): bigint {
@@ -427,8 +430,8 @@ export class Segments {
   }
 
   /**
-   * Saves the log start offset, and then deletes the segments below it. In the opposite order, a crash would look like lost records. Only on
-   * a full disk, segments are deleted first, because the checkpoint needs space.
+   * Saves the log start offset, and then deletes the segments below it. In the opposite order, a crash would look like lost records. The
+   * exception is a full disk: segments are then deleted first, because the checkpoint needs space.
    */
   async saveLogStartOffset(save: () => Promise<void>): Promise<void> {
     const offset = this.#logStartOffset;
@@ -656,7 +659,7 @@ export class Segments {
     this.#unsynced.add(segment);
   }
 
-  /** Adds a snapshot. Of those that earlier shutdowns have written, keeps only the latest. The snapshots at base offsets stay. */
+  /** Adds a snapshot. Keeps only the latest of the snapshots from earlier shutdowns, and all snapshots at base offsets. */
   #addSnapshot(offset: bigint, encode: () => Buffer): void {
     if (offset === 0n || this.#snapshots.has(offset)) return;
     const bases = new Set(this.#list.map((segment) => segment.baseOffset));
@@ -701,7 +704,10 @@ export class Segments {
     this.#logEndOffset = offset;
   }
 
-  /** The caller can retry soon, because a replacement takes only three fsyncs. */
+  /**
+   * Rejects a truncation into a segment that compaction is replacing. The caller can retry soon, because a replacement takes only three
+   * fsyncs.
+   */
   #assertNotReplacingAbove(offset: bigint): void {
     if (this.#replacement === undefined || offset >= this.#list[this.#list.indexOf(this.#replacement) + 1]!.baseOffset) return;
     const reason = 'the log cleaner is replacing a segment';

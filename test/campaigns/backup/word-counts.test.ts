@@ -3,7 +3,7 @@ import { findUncounted, findWrongCounts } from './word-counts.ts';
 
 const input = ['n0 all', 'n1 all'];
 
-test('a word without output is uncounted', () => {
+test('findUncounted reports a word that has no output', () => {
   expect(findUncounted(input, new Map(Object.entries({ n0: [1], all: [1, 2] })))).toEqual(['n1']);
 });
 

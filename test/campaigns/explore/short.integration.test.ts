@@ -21,5 +21,5 @@ test.concurrent('a correct relay survives all faults', () => check({ example: fi
 
 test.concurrent.each(pairs)('$bug.0 shows the bug of $service', (example) => check({ example, hasBug: true, fault: example.bug![0] }));
 
-test.concurrent.each(pairs)('the twin of $service survives its fault', (example) =>
+test.concurrent.each(pairs)('the bug-free version of $service survives the fault', (example) =>
   check({ example, hasBug: false, fault: example.twinFault ?? example.bug![0] }));

@@ -79,7 +79,7 @@ describe.skipIf(program === undefined)('the settings of Apache Kafka', () => {
     expect(refused.map(({ name }) => name)).toEqual(Object.keys(refusedSettings));
   });
 
-  test("a plugin's class is refused only if it decides about access", () => {
+  test('a plugin class is refused only if it makes access decisions', () => {
     const names = settings.map(({ name }) => name).filter((name) => /\.(class|providers|assignors|reporters)\b/.test(name));
 
     const refused = names.filter((name) => isRefused(() => checkBrokerProperties(new Map([[name, 'org.example.Plugin']]), [])));

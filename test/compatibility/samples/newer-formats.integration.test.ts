@@ -91,7 +91,7 @@ test('an embedded cluster refuses a snapshot with newer data, or with a newer ma
 test.each([
   'restore --count=1',
   'up --count=1',
-])('`%s` refuses a bucket whose newest entry is newer, and changes nothing', async (command) => {
+])('`%s` refuses a bucket whose latest entry has a newer format, and changes nothing', async (command) => {
   const { directory, flags } = await unpackNewerBucket();
   const before = readFiles(directory);
 

@@ -63,7 +63,7 @@ test('each file has the canonical text of Apache Avro, and its payloads round-tr
   expect(failures).toEqual({});
 }, 120_000);
 
-test('each file but one that is too large registers with its imports as references, and round-trips a record', async () => {
+test('each file, except one that is too large, registers with its imports as references and round-trips a record', async () => {
   const registry = createTestRegistry();
   const requestOf = (file: FileInJar): SchemaRequest => ({
     schemaType: 'AVRO',

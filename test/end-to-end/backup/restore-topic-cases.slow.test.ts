@@ -123,7 +123,7 @@ test('an empty topic stays unchanged if a producer writes to it just before it i
   await expect.poll(() => ownSettingsOf('raced')).toEqual({});
 });
 
-test('groups without members get their offsets, and the others are named', async () => {
+test('a restore sets the offsets of groups without members, and lists the groups that have members', async () => {
   const commits = ['idle', 'busy'].map((group, index) => commitBatch({ group, offset: 1n }, { baseOffset: BigInt(index) }));
   const point = fakePoint([{ batches: [batchAt(0n)] }], { commits });
   await committedOffsets(cluster, 'busy');

@@ -80,7 +80,7 @@ test.skipIf(!hasChromium || thirdParty.kcat === undefined)('a search shows only 
   expect(page.url()).toContain('?search=READER');
 });
 
-test.skipIf(!hasChromium)('many problems leave the connected clients on the first screen', async () => {
+test.skipIf(!hasChromium)('the connected clients stay visible without scrolling, even if there are many problems', async () => {
   const admins = ['shop', 'billing', 'search', 'mail'].map((clientId) => createClient(clientId).admin());
   for (const admin of admins) {
     await admin.connect();

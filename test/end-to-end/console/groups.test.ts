@@ -114,7 +114,7 @@ test.skipIf(!hasChromium)('a group that has never committed has an unknown lag, 
   }
 });
 
-test.skipIf(!hasChromium)('the overview says so while coordinators do not answer', async () => {
+test.skipIf(!hasChromium)('the overview shows when group coordinators do not answer', async () => {
   const page = await browser.open('about:blank');
   const listed = Promise.withResolvers<void>();
   await page.route(/\/v1\/groups\?/, async (route) => {
@@ -131,7 +131,7 @@ test.skipIf(!hasChromium)('the overview says so while coordinators do not answer
   await page.close();
 });
 
-test.skipIf(!hasChromium)('a member with the client id of a Kafka Streams thread leaves room for its assignment', async () => {
+test.skipIf(!hasChromium)("the long client id of a Kafka Streams thread leaves room for the member's assignment", async () => {
   const id = 'word-count-c113ecbd-b8e1-4944-ad3f-a4769177ac4b-StreamThread-2-consumer';
   const kafka = new Kafka({ clientId: id, brokers: cluster.bootstrap.split(','), logLevel: logLevel.NOTHING });
   const thread = kafka.consumer({ groupId: 'word-count' });

@@ -148,7 +148,7 @@ describe.skipIf(!hasChromium)('the four reports on health', { timeout: 300_000 }
     await expectAgreement(oneDown, 'one-dead');
   });
 
-  test('two brokers are dead, and the survivor names both within seconds', async () => {
+  test('if two brokers are dead, the surviving broker reports both within seconds', async () => {
     await Promise.all([brokers.kill(2), brokers.kill(3)]);
 
     await page.getByText('The cluster has no controller').first().waitFor({ timeout: 15_000 });
@@ -169,7 +169,7 @@ describe.skipIf(!hasChromium)('the four reports on health', { timeout: 300_000 }
     await whileWriting(() => expectAgreement(['fail disk-unwritable', 'warn under-replicated'], 'full-disk')).finally(smallDisk.empty);
   });
 
-  test('records are damaged on a broker other than the one that is asked', async () => {
+  test('damaged records are reported even if they are on another broker than the one that is asked', async () => {
     const partition = (await api.listPartitions({ topic: 'orders' })).partitions.find(({ replicas }) => replicas[0] === 2)!.partition;
     const segment = join(brokers.dataDirectoryOf(2), `orders-${partition}`, `${'0'.repeat(20)}.log`);
     // A starting broker checks the batches after the last entry of the index, and would simply copy those again.

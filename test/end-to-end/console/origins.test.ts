@@ -40,7 +40,7 @@ describe.skipIf(!hasChromium)('the typed client in Chromium', { timeout: 60_000 
     for (const server of servers) server.close();
   });
 
-  test('reads, writes and streams throw an error with the flag if the origin is not allowed', async () => {
+  test('if the origin is not allowed, reads, writes and streams throw an error that names the flag', async () => {
     const errors = await page.evaluate(
       (url) => {
         const api = kafka.createClient(url, { retryTimeoutMs: Number.POSITIVE_INFINITY });
@@ -62,7 +62,7 @@ describe.skipIf(!hasChromium)('the typed client in Chromium', { timeout: 60_000 
     expect(errors).toEqual([error, error, error]);
   });
 
-  test('a request outlasts lost connections, and error pages of a proxy without CORS headers', async () => {
+  test("a request survives lost connections, and a proxy's error pages without CORS headers", async () => {
     const failures = ['reset', 'proxy'];
     const url = await listen(
       createServer((request, response) => {

@@ -74,7 +74,7 @@ test.skipIf(!hasChromium)('HTML and scripts in keys, values and headers appear a
   expect(await findAccessibilityProblems(page)).toEqual([]);
 });
 
-test.skipIf(!hasChromium)('a record has an address of its own, and links to its neighbors', async () => {
+test.skipIf(!hasChromium)('a record has its own URL, and links to its neighbors', async () => {
   await createTopic('linked');
   await client.writeRecords({ topic: 'linked', partition: 1, records: ['a', 'b', null].map((value) => ({ key: 'k', value })) });
   const page = await openRecords('linked', '/1/1');
@@ -91,7 +91,7 @@ test.skipIf(!hasChromium)('a record has an address of its own, and links to its 
   await panel.waitFor({ state: 'detached' });
 });
 
-test.skipIf(!hasChromium)('beside an open record, the list keeps its time, and its buttons keep their text', async () => {
+test.skipIf(!hasChromium)('next to an open record, the list keeps its Time column and its button labels', async () => {
   await createTopic('narrow');
   await client.writeRecords({ topic: 'narrow', partition: 1, records: [{ key: 'margaret', value: 'word '.repeat(30) }] });
 

@@ -47,37 +47,41 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-test.skipIf(!hasChromium)('the console works below a path that the proxy does not name', { timeout: 60_000 }, async () => {
-  const base = `${origin}/tools/console`;
-  await createClient(cluster.url(1)).createTopic({ name: 'orders', partitions: 1 });
-  await using browser = await ConsoleBrowser.launch();
-  const page = await browser.open('about:blank');
-  await page.context().addCookies([{ name: 'proxy', value: 'login', url: origin }]);
+test.skipIf(!hasChromium)(
+  'the console works under a path prefix that the proxy does not tell the broker',
+  { timeout: 60_000 },
+  async () => {
+    const base = `${origin}/tools/console`;
+    await createClient(cluster.url(1)).createTopic({ name: 'orders', partitions: 1 });
+    await using browser = await ConsoleBrowser.launch();
+    const page = await browser.open('about:blank');
+    await page.context().addCookies([{ name: 'proxy', value: 'login', url: origin }]);
 
-  for (const path of ['', '/', '/console']) {
-    await page.goto(base + path, { waitUntil: 'commit' });
-    await page.waitForURL(`${base}/console/overview`);
-  }
-  await page.getByRole('link', { name: 'Topics', exact: true }).click();
-  await page.getByRole('heading', { name: 'Topics', exact: true }).waitFor();
-  await page.getByRole('link', { name: 'orders' }).click();
-  await page.getByText(`curl ${base}/v1/topics/orders/records`).waitFor();
-  await page.goto(`${base}/console/topics/orders/records?from=live`);
-  await page.getByText('Live', { exact: true }).waitFor();
-  await page.getByRole('button', { name: 'Send record' }).click();
-  await page.getByRole('dialog').getByLabel('Value', { exact: true }).fill('"paid"');
-  await page.getByRole('dialog').getByRole('button', { name: 'Send', exact: true }).click();
-  await page.locator('.received').getByText('1 received').waitFor();
-  await page.locator('a[href$="/docs"]').click();
-  await page.getByRole('link', { name: 'Errors', exact: true }).click();
-  await page.getByRole('link', { name: 'All routes' }).click();
+    for (const path of ['', '/', '/console']) {
+      await page.goto(base + path, { waitUntil: 'commit' });
+      await page.waitForURL(`${base}/console/overview`);
+    }
+    await page.getByRole('link', { name: 'Topics', exact: true }).click();
+    await page.getByRole('heading', { name: 'Topics', exact: true }).waitFor();
+    await page.getByRole('link', { name: 'orders' }).click();
+    await page.getByText(`curl ${base}/v1/topics/orders/records`).waitFor();
+    await page.goto(`${base}/console/topics/orders/records?from=live`);
+    await page.getByText('Live', { exact: true }).waitFor();
+    await page.getByRole('button', { name: 'Send record' }).click();
+    await page.getByRole('dialog').getByLabel('Value', { exact: true }).fill('"paid"');
+    await page.getByRole('dialog').getByRole('button', { name: 'Send', exact: true }).click();
+    await page.locator('.received').getByText('1 received').waitFor();
+    await page.locator('a[href$="/docs"]').click();
+    await page.getByRole('link', { name: 'Errors', exact: true }).click();
+    await page.getByRole('link', { name: 'All routes' }).click();
 
-  await page.waitForURL(`${base}/docs`);
-  expect(browser.errors).toEqual([]);
-  expect(strayRequests).toEqual([]);
-});
+    await page.waitForURL(`${base}/docs`);
+    expect(browser.errors).toEqual([]);
+    expect(strayRequests).toEqual([]);
+  },
+);
 
-test('the URLs in responses have the path that the proxy names', async () => {
+test('the URLs in responses have the path prefix that the proxy tells the broker', async () => {
   const base = `${origin}/named`;
   const client = createClient(`${base}/`);
   const created = await fetch(`${base}/v1/topics`, { method: 'POST', body: '{"name":"bills","partitions":1}' });

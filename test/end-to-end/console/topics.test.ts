@@ -84,7 +84,7 @@ describe.skipIf(!hasChromium)('topics in the web console', { timeout: 120_000 },
     expect(await settingOf('payments', 'compression.type')).toMatchObject({ value: 'zstd' });
   });
 
-  test('partitions have a leader, offsets and a rate, and groups their lag', async () => {
+  test('partitions show their leader, offsets and rate, and groups show their lag', async () => {
     await api.writeRecords({ topic: 'payments', records: Array.from({ length: 10 }, () => ({ value: 'paid', partition: 1 })) });
     await api.commitGroupOffsets({ group: 'billing', offsets: [{ topic: 'payments', partition: 1, offset: 4 }] });
     const page = await open('/topics/payments/partitions');

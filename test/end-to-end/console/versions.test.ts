@@ -46,40 +46,43 @@ async function begin(value: string): Promise<(outcome: 'commit' | 'abort') => Pr
   };
 }
 
-test.skipIf(!hasChromium)('the list names the open transaction at its end, and a switch shows the state of each record', async () => {
-  await api.createTopic({ name: 'ledger', partitions: 1 });
-  const endPaid = await begin('paid');
-  const page = await open('ledger/records?from=oldest');
-  await page.getByRole('heading', { name: 'There are no committed records' }).waitFor();
-  await endPaid('commit');
-  const endForgotten = await begin('forgotten');
-  await (await begin('refused'))('abort');
-  await page.reload();
+test.skipIf(!hasChromium)(
+  'the record list ends with a note on the open transaction, and a toggle shows the state of each record',
+  async () => {
+    await api.createTopic({ name: 'ledger', partitions: 1 });
+    const endPaid = await begin('paid');
+    const page = await open('ledger/records?from=oldest');
+    await page.getByRole('heading', { name: 'There are no committed records' }).waitFor();
+    await endPaid('commit');
+    const endForgotten = await begin('forgotten');
+    await (await begin('refused'))('abort');
+    await page.reload();
 
-  await textsOf(page, 'tbody .value').toEqual(['paid']);
-  await page.getByText('Partition 0 ends at an open transaction, at offset 2.').waitFor();
-  expect(await page.getByRole('link', { name: 'Show transactions' }).getAttribute('href')).toBe('/console/transactions');
-  expect(await findAccessibilityProblems(page)).toEqual([]);
+    await textsOf(page, 'tbody .value').toEqual(['paid']);
+    await page.getByText('Partition 0 ends at an open transaction, at offset 2.').waitFor();
+    expect(await page.getByRole('link', { name: 'Show transactions' }).getAttribute('href')).toBe('/console/transactions');
+    expect(await findAccessibilityProblems(page)).toEqual([]);
 
-  await page.getByRole('button', { name: 'Uncommitted', exact: true }).click();
-  await textsOf(page, 'tbody .badge').toEqual(['Committed', 'Commit marker', 'Open', 'Aborted', 'Abort marker']);
-  expect(page.url()).toContain('uncommitted=true');
-  await page.locator('tbody').getByRole('link', { name: '3', exact: true }).click();
-  await page
-    .getByRole('complementary')
-    .getByText(/Producer \d+\. The transaction was aborted/)
-    .waitFor();
-  expect(await findAccessibilityProblems(page)).toEqual([]);
+    await page.getByRole('button', { name: 'Uncommitted', exact: true }).click();
+    await textsOf(page, 'tbody .badge').toEqual(['Committed', 'Commit marker', 'Open', 'Aborted', 'Abort marker']);
+    expect(page.url()).toContain('uncommitted=true');
+    await page.locator('tbody').getByRole('link', { name: '3', exact: true }).click();
+    await page
+      .getByRole('complementary')
+      .getByText(/Producer \d+\. The transaction was aborted/)
+      .waitFor();
+    expect(await findAccessibilityProblems(page)).toEqual([]);
 
-  await page.goto(cluster.url(1, '/console/topics/ledger/records?from=live&uncommitted=true'));
-  await page.getByText('Live', { exact: true }).waitFor();
-  const endLate = await begin('late');
-  await textsOf(page, 'tbody .badge').toEqual(['Open']);
-  await endLate('commit');
-  await textsOf(page, 'tbody .badge').toEqual(['Committed', 'Commit marker']);
-  await endForgotten('abort');
-  expect(browser.errors).toEqual([]);
-});
+    await page.goto(cluster.url(1, '/console/topics/ledger/records?from=live&uncommitted=true'));
+    await page.getByText('Live', { exact: true }).waitFor();
+    const endLate = await begin('late');
+    await textsOf(page, 'tbody .badge').toEqual(['Open']);
+    await endLate('commit');
+    await textsOf(page, 'tbody .badge').toEqual(['Committed', 'Commit marker']);
+    await endForgotten('abort');
+    expect(browser.errors).toEqual([]);
+  },
+);
 
 test.skipIf(!hasChromium)('a compacted topic shows the latest value of each key, and the decoded changes of a key', async () => {
   await api.createTopic({ name: 'prices', partitions: 1, config: { 'cleanup.policy': 'compact' } });

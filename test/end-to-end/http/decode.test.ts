@@ -48,7 +48,7 @@ test('an uploaded .proto file decodes the chosen message, unless the data has a 
   expect(response).toEqual({ messages: ['A', 'B'], results: [{ json: '{"b":7}' }, { json: '{"a":7}' }] });
 });
 
-test('an uploaded Avro schema decodes data with a schema id, and data that only starts like one', async () => {
+test('an uploaded Avro schema decodes data with a schema id, and data that only looks like it starts with a schema id', async () => {
   const schema = { type: 'AVRO', text: '{"type":"fixed","name":"Id","size":5}' } as const;
 
   const { results } = await client.decodeData({ topic: 'orders', schema, data: dataOf('00 00000005 0102030405', '00 00000005') });

@@ -149,7 +149,7 @@ test('an HTTP login is logged once per connection and credential', async () => {
   expect(JSON.stringify(lines)).not.toMatch(/hunter2|forged/);
 });
 
-test('only a rejected ticket is logged as one, however the URL spells the parameter', async () => {
+test('only a rejected ticket is logged as a failed ticket login, even if the parameter name is percent-encoded', async () => {
   const lines = await linesDuring(async () => {
     await send(urlOf(2, '/v1/topics?ticket=1'), { auth: 'carol:wrong' });
     await send(urlOf(2, '/v1/records?topic=watched&%74icket=1'), {});

@@ -14,7 +14,7 @@ import { runCommand, temporaryDirectory } from '../cluster.ts';
 const platform = nodePlatform();
 const mechanisms = ['SCRAM-SHA-256', 'SCRAM-SHA-512', 'PLAIN'];
 
-test('a change of one mechanism ends the password of the admin for all logins', { timeout: 90_000 }, async () => {
+test("changing the admin's password for one mechanism invalidates the old password for all logins", { timeout: 90_000 }, async () => {
   const cwd = temporaryDirectory();
   const [port] = (await freePorts(1)) as [number];
   const broker = runCommand(['broker', '--id=1', `--port=${port}`, '--secure'], { cwd, env: { KAFKA_LITE_ADMIN: 'admin:first' } });

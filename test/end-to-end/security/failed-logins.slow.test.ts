@@ -76,7 +76,7 @@ test.each([
   expect(outcomes.filter((outcome) => outcome === 'wrong').length).toBeLessThanOrEqual(10 + (performance.now() - startedAt) / 250);
 });
 
-test('an HTTP connection and a ticket that have logged in do not wait behind guesses', async () => {
+test('an HTTP connection and a ticket that have logged in are not delayed by password guessing', async () => {
   const { port } = await startBroker();
   const alice = { port, user: 'alice', password: 'secret' };
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });

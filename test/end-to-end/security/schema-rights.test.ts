@@ -137,7 +137,7 @@ test('a topic keeps the context of its first subject when the default context ge
   expect(await runInProcess(['consume', 'orders', '-e', `--command-config=${file}`])).toMatchObject({ code: 0, output: '{"cents":7}\n' });
 });
 
-test('only its producer sees the content of an invalid record, not the list of clients or the log', async () => {
+test('the content of an invalid record is shown only to its producer, not in the list of clients or in the log', async () => {
   const schema = { schemaType: 'JSON', schema: '{"additionalProperties":{"type":"integer"}}' };
   const writeInvalid = async (topic: string) => {
     const { id } = await admin.post(`/subjects/${topic}-value/versions`, schema);

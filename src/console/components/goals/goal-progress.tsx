@@ -16,7 +16,7 @@ export function GoalProgress({ goals, onChanged }: { goals: Goals; onChanged(): 
     try {
       await sendCancel();
       notify(`Canceled ${name}. Completed moves stay.`);
-      // The button disappears, and keyboard users would have to start at the top of the page.
+      // Move the focus, because the button disappears. Keyboard users would otherwise start again at the top of the page.
       document.getElementById('content')?.focus();
     } catch (error) {
       notify((error as Error).message);

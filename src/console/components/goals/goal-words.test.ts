@@ -18,7 +18,7 @@ test.each([
   { completedBytes: 1, remainingBytes: '3', completedMoves: 1, remainingMoves: 1, expected: 0.25 },
   { completedBytes: 0, remainingBytes: 0, completedMoves: 1, remainingMoves: 1, expected: 0.5 },
   { completedBytes: 0, remainingBytes: 0, completedMoves: 0, remainingMoves: 0, expected: undefined },
-])('the progress counts bytes, or moves if there are none: $expected', ({ expected, ...goals }) => {
+])('progress is measured in bytes, or in moves if no bytes are copied: $expected', ({ expected, ...goals }) => {
   expect(completedPart(goals)).toBe(expected);
 });
 

@@ -44,7 +44,7 @@ export function PlanDialog({ goal, send, fewerReplicas, onStarted, children, ...
     async (signal) => (goal === undefined ? undefined : { goal, plan: await send({ dryRun: true, ...throttle }, false, signal) }),
     [goal, rate],
   );
-  // Until the next response, the data belong to the previous goal.
+  // Ignore the plan of the previous goal, which stays in `data` until the next response.
   const plan = error === undefined && data?.goal === goal ? data?.plan : undefined;
   const lowered = (plan && fewerReplicas?.(plan)) ?? [];
   const isConfirmed = lowered.length > 0 && confirmed === goal;

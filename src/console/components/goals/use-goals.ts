@@ -7,7 +7,10 @@ import type { Goals } from './types.ts';
 
 const intervalMs = 2_000;
 
-/** Watches the goals of the controller, and announces their end. There are no data in a gateway, and after an error: old progress would mislead. */
+/**
+ * Watches the controller's goals, and announces when they end. Returns no data in a gateway. Also returns none after an error, because
+ * stale progress would mislead.
+ */
 export function useGoals(): Loaded<Goals | undefined> {
   const hasGoals = useFeature('goals');
   const loaded = useLoad(async (signal) => (hasGoals ? api.getGoals({}, { signal }) : undefined), [hasGoals], { everyMs: intervalMs });

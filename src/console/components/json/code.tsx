@@ -2,9 +2,9 @@ import './json.css';
 import type { ComponentChildren, JSX } from 'preact';
 import { escapeControls } from '#notation';
 
-/** A string, which may be cut off, with the colon that makes it a name; a number; or a literal. */
+/** Matches a JSON token: a string (possibly cut off, and followed by a colon if it is a property name), a number, or a literal. */
 const token = /("(?:[^"\\]|\\.?)*"?)(?=(\s*:)?)|(-?\d[\d.eE+-]*)|true|false|null/g;
-/** Has the same groups as `token`. A keyword gets the color of a name, and a scalar type that of a literal. */
+/** Matches a Protobuf token, with the same groups as `token`. Keywords are colored like names, and scalar types like literals. */
 const protobufToken =
   /("(?:[^"\\]|\\.)*")|^ *(syntax|package|import|option|message|enum|oneof|repeated|optional|required|reserved)\b|\b(\d+)\b|\b(?:[su]?int\d\d|s?fixed\d\d|double|float|bool|string|bytes)\b/g;
 

@@ -14,7 +14,7 @@ export interface JsonLine {
   readonly hasComma: boolean;
 }
 
-/** Splits valid JSON into lines. It reads only as far as the caller does, so the first lines of a large value are fast. */
+/** Splits valid JSON into lines. Works lazily, so the first lines of a large value are fast. */
 export function* linesOf(text: string, isFolded: (start: number, depth: number) => boolean): Generator<JsonLine, void, undefined> {
   const open: { readonly line: JsonLine; count: number }[] = [];
   for (let at = skipSpace(text, 0); at < text.length; ) {

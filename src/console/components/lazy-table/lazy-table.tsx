@@ -68,7 +68,8 @@ export function LazyTable<Row>(props: LazyTableProps<Row>): JSX.Element {
             const row = rows.at(index);
             const key = row === undefined ? index : keyOf(row);
             return (
-              // While new rows replace all others many times per second, changing their text is faster than creating them again.
+              // While the table follows new rows, key them by position. Changing their text is faster than recreating them many times per
+              // second.
               <tr key={isFollowing ? offset : key} class={key === current ? 'current' : ''} aria-rowindex={index + 2}>
                 {columns.map((column) => (
                   <td key={column.title} class={column.isNumber ? 'number' : column.class}>

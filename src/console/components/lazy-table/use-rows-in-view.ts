@@ -42,7 +42,7 @@ export function useRowsInView(
       width: clientWidth,
     };
     setView((view) => {
-      // While the table follows new rows, it scrolls with each of them, and shows the last rows in any case.
+      // Ignore the scroll position while the table follows new rows, because it then always shows the last rows.
       const isSame = (isFollowing || view.above === next.above) && view.height === next.height && view.width === next.width;
       return isSame ? view : next;
     });
@@ -56,7 +56,7 @@ export function useRowsInView(
   const [limit, setLimit] = useState(rowsPerFrame);
   const lastStart = Math.max(0, total - height);
   const start = isFollowing ? lastStart : Math.min(above, lastStart);
-  // While the table follows new rows, nobody scrolls.
+  // Render no extra rows while the table follows new rows, because the user is not scrolling.
   const more = isFollowing ? 0 : margin;
   const first = Math.max(0, start - more);
   const last = Math.min(total, start + height + more);

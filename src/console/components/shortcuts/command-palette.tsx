@@ -28,7 +28,7 @@ export function CommandPalette({ pages, onClose }: { pages: readonly PageLink[];
   useLayoutEffect(() => element.current!.showModal(), []);
   const found = useLoad((signal) => findTargets(text, signal), [text]).data ?? [];
   const all: Target[] = [...pages.map(({ name, title }) => ({ kind: 'Page' as const, name: title, to: pathOf(name) })), ...found];
-  // Until the server responds, the previous results remain.
+  // Filter locally too, because the previous results remain until the server responds.
   const targets = all.filter(({ name }) => name.toLowerCase().includes(text.toLowerCase()));
   const current = Math.min(selected, targets.length - 1);
   const open = (target: Target | undefined) => {

@@ -4,7 +4,7 @@ import { formatCountOf, formatDuration, formatTime } from '../../format.ts';
 import { ClientName } from './client-name.tsx';
 import { hostOf, type Problem } from './problems.ts';
 
-/** Few enough that the connected clients stay on the first screen. */
+/** Number of problems shown at first. It is low, so that the connected clients stay on the first screen. */
 const firstProblems = 3;
 /** Number of clients that are listed in a problem. */
 const shownClients = 3;

@@ -28,7 +28,7 @@ const minMetadataRequests = 3;
  */
 const maxMetadataIntervalMs = 30_000;
 
-/** The problems of all clients, newest first. The same problem of several clients is one problem. */
+/** The problems of all clients, newest first. A problem that several clients share is listed once. */
 export function findProblems({ clients, refused }: Pick<ClientActivity, 'clients' | 'refused'>): Problem[] {
   const problems = new Map<string, Problem>();
   const add = (problem: Problem) => {

@@ -44,12 +44,15 @@ async function readBrokerSettings(broker: string, signal: AbortSignal): Promise<
   return (await api.getBrokerConfig({ broker }, { signal })).config;
 }
 
-/** Kafka only lists the changed settings of all brokers. The others, with their documentation, come from a broker that is up. */
+/**
+ * Reads the cluster-wide broker settings. Kafka lists only those that were changed, so the rest and their documentation come from a running
+ * broker.
+ */
 async function readSharedSettings(signal: AbortSignal): Promise<Setting[]> {
   const [{ config: changed }, { brokers }] = await Promise.all([api.getClusterConfig({}, { signal }), api.listBrokers({}, { signal })]);
   const example = brokers.find(({ fenced }) => !fenced);
   const settings = example === undefined ? [] : await readBrokerSettings(String(example.id), signal);
-  // The others, such as node.id, describe only this broker.
+  // Skip read-only settings, such as node.id, because they describe only this broker.
   const shareable = settings.filter(({ readOnly }) => !readOnly);
   return shareable.map((setting) => {
     const shared = changed.find(({ name }) => name === setting.name);

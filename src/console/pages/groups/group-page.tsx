@@ -91,7 +91,7 @@ export function GroupPage({ group, view }: { group: string; view: string | undef
   );
 }
 
-/** @param seen what this page has seen. It replaces the history, which a gateway does not have. */
+/** @param seen the lag that this page has observed. Used in a gateway, which has no history. */
 function LagChart({ group: { history = [], lag }, seen }: { group: Group; seen: LagHistory }): JSX.Element | null {
   if (history.length + seen.of('time').length === 0) return null;
   const now = Math.max(Date.now(), (history.at(-1)?.timestamp ?? 0) + 1);

@@ -65,7 +65,7 @@ const shortTitles: Record<Cause['cause'], string> = {
   'catching-up': 'Catching up',
   'not-subscribed': 'Not subscribed',
 };
-/** As notes, these causes mean something else: the group remembers resent dead letters, or may have lost only markers. */
+/** Titles for causes that mean something else as notes: the group only tracks resent dead letters, or may have lost only markers. */
 const shortTitlesOfNotes: Partial<typeof shortTitles> = { 'no-members': 'Dead letters', retention: 'Offsets deleted' };
 
 /** From 0 for a note to 2 for a problem. A group without members is often just unused, so it is in between. */
@@ -89,7 +89,7 @@ function actionOf(group: string, { cause, nextStep, topic = '', partition, offse
     case 'offline-partition':
       return { text: 'Show the partitions', to: pathOf('topics', topic, 'partitions') };
     case 'retention':
-      // A longer retention helps only until the records are deleted.
+      // Offer the topic settings only before records are deleted, because a longer retention cannot help afterwards.
       return nextStep.includes('retention.')
         ? { text: 'Show the settings of the topic', to: pathOf('topics', topic, 'settings') }
         : { text: `Reset the group in ${topic}`, change: { type: 'reset', topic } };

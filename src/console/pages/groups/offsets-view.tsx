@@ -99,7 +99,7 @@ function Place({ topic, offset }: Row): JSX.Element {
   );
 }
 
-/** @param history what this page has seen. It replaces the history of the broker, which a gateway does not have. */
+/** @param history the lag that this page has observed. Used in a gateway, which lacks the broker's history. */
 function LagLine({ offset, history }: { offset: Offset; history: LagHistory }): JSX.Element | null {
   if (offset.lag === null) return null;
   const name = `${offset.topic}-${offset.partition}`;

@@ -13,7 +13,7 @@ import { Section } from './section.tsx';
 const title = 'Busiest topics';
 const refreshMs = 5_000;
 const maxRows = 8;
-/** Each sampled topic costs requests for the offsets of its partitions. */
+/** Maximum number of topics to sample. Each costs requests for the offsets of its partitions. */
 const maxSampledTopics = 100;
 
 const topicColumn: Column<{ readonly topic: string }> = {

@@ -11,14 +11,17 @@ import { CauseBadge, urgencyOf } from '../groups/lag-causes.tsx';
 import { Section } from './section.tsx';
 
 const title = 'Groups that are behind';
-/** The brokers take a sample of the lag at this interval. Sorting by lag reads the offsets of all groups. */
+/**
+ * Refresh interval, equal to the brokers' sampling interval for lag. A refresh is costly, because sorting by lag reads the offsets of all
+ * groups.
+ */
 const refreshMs = 10_000;
 const maxDiagnosed = 1_000;
 const maxRows = 8;
 
 type Groups = Loaded<Awaited<ReturnType<typeof api.listGroups>>>;
 
-/** The groups with the most lag, and its causes. */
+/** Loads the groups with the most lag, and the causes of their lag. */
 export function useGroupsByLag(): Groups {
   return useLoad((signal) => api.listGroups({ sort: '-lag', lag: true, limit: maxDiagnosed }, { signal }), [], { everyMs: refreshMs });
 }
@@ -28,7 +31,7 @@ export function GroupsBehind({ groups: { data, error, reload } }: { groups: Grou
   const behind = (data?.groups ?? []).filter(({ isBehind }) => isBehind);
   // The group with the most lag always gets a row.
   const shown = [...behind.slice(0, 1), ...behind.slice(1).sort(mostUrgentFirst)].slice(0, maxRows).sort(mostUrgentFirst);
-  // A group whose coordinator does not answer has no list of causes, not even an empty one.
+  // `causes` is undefined, not empty, if the group's coordinator did not respond.
   const unanswered = data?.groups.filter(({ causes }) => causes === undefined).length ?? 0;
   return (
     <Section title={title} action={<Link to="/groups?sort=-lag">All groups</Link>}>

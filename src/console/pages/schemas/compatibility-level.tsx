@@ -49,7 +49,7 @@ interface LevelDialogProps {
 
 function LevelDialog({ subject, own, onChanged, onClose }: LevelDialogProps): JSX.Element {
   const [level, setLevel] = useState(own);
-  // The API can only delete the whole config of a subject.
+  // Load the other config fields, which a reset also removes: the API can only delete the whole config of a subject.
   const { data: config } = useLoad(async (signal) => (subject === undefined ? {} : registry.getConfig(subject, signal)), [subject]);
   const others = Object.keys(config ?? {}).filter((name) => name !== 'compatibilityLevel');
   const losesOthers = level === '' && own !== '' && others.length > 0;

@@ -13,7 +13,7 @@ export interface RegistryStatus {
   readonly isExternal: boolean;
 }
 
-/** Allows nothing until the server has responded. */
+/** Loads which changes the user may make. Allows none until the server has responded. */
 export function useRegistryStatus(subject?: string): RegistryStatus {
   const mayChange = useMayChange();
   const { data } = useLoad(

@@ -13,7 +13,7 @@ export function formatSchema(text: string): string {
     if (/[{[]$/.test(line)) starts.push(lines.length - 1);
     else if (/^ *[}\]]/.test(line)) {
       const start = starts.pop()!;
-      // Lists of fields keep one line for each, so that a new field is one new line in a diff.
+      // Keep one line per field in lists of fields, so that a new field is one new line in a diff.
       if (starts.length === 0 || lines.length - start > maxJoinedLength || /"(fields|properties)": .$/.test(lines[start]!)) continue;
       const members = lines.slice(start + 1, -1).map((member) => member.trim());
       const joined = lines[start] + members.join(' ') + line.trim();

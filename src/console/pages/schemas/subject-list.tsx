@@ -95,7 +95,7 @@ async function loadSubjects(withDeleted: boolean, signal: AbortSignal): Promise<
   return { names: (all ?? active).toSorted(), active: new Set(active) };
 }
 
-/** The requests for the latest version of each subject. The cells of a row share one. */
+/** The requests for the latest version of each subject. The cells of a row share one request. */
 type LatestVersions = Map<string, Promise<SubjectVersion>>;
 
 function Latest({
@@ -112,7 +112,7 @@ function Latest({
       if (!latest.has(subject)) await new Promise((resolve) => setTimeout(resolve, restMs));
       signal.throwIfAborted();
       if (!latest.has(subject)) latest.set(subject, registry.getVersion(subject, 'latest', signal));
-      // The row may have left the view. It must load again when it returns.
+      // Forget a failed request, so that a row that has left the view loads again when it returns.
       return latest.get(subject)!.catch((failure: unknown) => {
         latest.delete(subject);
         throw failure;

@@ -8,7 +8,7 @@ import { useGoals } from '../../components/goals/use-goals.ts';
 import { useMayChange } from '../../server.ts';
 import type { TopicViewProps } from './types.ts';
 
-/** The replication factor of a topic. It is no setting in Kafka, but a goal of the controller changes it. */
+/** The replication factor of a topic. It is not a topic setting in Kafka, so a controller goal changes it. */
 export function ReplicationFactor({ topic, onChanged }: TopicViewProps): JSX.Element | null {
   const mayChange = useMayChange();
   const [isOpen, setOpen] = useState(false);

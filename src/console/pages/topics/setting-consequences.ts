@@ -24,7 +24,7 @@ async function describeOldRecords(topic: string, retentionMs: string): Promise<s
   if (Number(retentionMs) < 0) return undefined;
   const { partitions } = await api.listPartitions({ topic });
   const toDatetime = new Date(Date.now() - Number(retentionMs)).toISOString();
-  // The plan for a group that does not exist contains the first offset from this time on, for each partition.
+  // Find each partition's first offset from this time on, with a dry-run reset of a group that does not exist.
   const { offsets } = await api.resetGroupOffsets({ group: `console-${Date.now()}`, dryRun: true, topics: [topic], toDatetime });
   const first = new Map(offsets.map(({ partition, newOffset }) => [partition, Number(newOffset)]));
   let [old, all] = [0, 0];

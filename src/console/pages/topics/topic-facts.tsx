@@ -10,7 +10,7 @@ export interface TopicFactsProps {
   readonly topic: string;
   /** Undefined until the first response. */
   readonly data: Topic | undefined;
-  /** Loads the retention again when it changes. */
+  /** A change of this number reloads the retention settings. */
   readonly version: number;
 }
 

@@ -33,7 +33,7 @@ const refreshMs = 5_000;
 export function TopicPage({ topic, view }: { topic: string; view: string | undefined }): JSX.Element {
   const current = [...views, history].find(({ name }) => name === view) ?? views[0]!;
   const mayChange = useMayChange();
-  /** Both increase with a change: `facts` loads the line above the view again, and `view` starts the view again. */
+  /** Reload counters. Incrementing `facts` reloads the line above the view, and incrementing `view` restarts the view. */
   const [versions, setVersions] = useState({ facts: 0, view: 0 });
   const { data, error, reload } = useLoad((signal) => api.getTopic({ topic, totals: true }, { signal }), [topic, versions.facts], {
     everyMs: refreshMs,

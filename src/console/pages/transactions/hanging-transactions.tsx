@@ -11,7 +11,7 @@ import { formatMs, TopicLink } from './transaction-format.tsx';
 
 type Hanging = Awaited<ReturnType<typeof api.findHangingTransactions>>['hanging'][number];
 
-/** The search asks for the offsets of all partitions. */
+/** Refresh interval. It is long, because the search requests the offsets of all partitions. */
 const refreshMs = 30_000;
 
 const placeOf = ({ topic, partition, startOffset }: Hanging) => `offset ${startOffset} of ${topic}-${partition}`;

@@ -18,7 +18,10 @@ import { preparingRebalance } from './states/preparing-rebalance.ts';
 import { stable } from './states/stable.ts';
 import { checkGeneration } from './sync-group.ts';
 
-/** The record of a group has at most 1 MiB by default, and contains the subscriptions for one of the usual two protocols. */
+/**
+ * Size limit for decoding a group's subscriptions and assignments. A group's record has at most 1 MiB by default, and contains the
+ * subscriptions for only one of the usual two protocols.
+ */
 const maxDecodedBytes = 2 * 1024 * 1024;
 
 const states = { Empty: empty, PreparingRebalance: preparingRebalance, CompletingRebalance: completingRebalance, Stable: stable };

@@ -428,7 +428,7 @@ describe('coordinator failover of a classic group', () => {
   });
 });
 
-test('during a rebalance, a member cannot rejoin with a protocol that another member has just given up', () => {
+test('during a rebalance, a member cannot rejoin with a protocol that another member has just stopped supporting', () => {
   const groups = new TestCoordinator();
   const { memberIds } = groups.stableGroup(2, { protocols: [rangeProtocol(), stickyProtocol()] });
 

@@ -8,7 +8,7 @@ export function sessionTimerName(group: RebalancingGroup, memberId: string): str
   return `session ${memberId} ${group.groupId}`;
 }
 
-/** Building and hashing the name would take longer than the rest of a heartbeat. */
+/** Cache of timer names, because building and hashing a name would take longer than the rest of a heartbeat. */
 const timerNames = new WeakMap<ClassicMember, string>();
 
 /** Restarts the session timeout of a group member. */

@@ -42,7 +42,7 @@ export interface ClassicState {
   memberAdded(group: RebalancingGroup, builder: DecisionBuilder): void;
 }
 
-/** A classic group as its states and the steps of a rebalance use it. ClassicGroup describes these members. */
+/** The view of a classic group that its states and the rebalance steps use. See ClassicGroup for the properties and methods. */
 export interface RebalancingGroup {
   readonly groupId: string;
   readonly state: ClassicState;

@@ -7,7 +7,7 @@ import { syncErrorResponse, syncResponse } from './responses.ts';
 import { restartSessionTimeout } from './sessions.ts';
 import type { RebalancingGroup } from './state.ts';
 
-/** Size up to which an assignment is always accepted, so that groups can rebalance when the memory for groups is used up. */
+/** Assignments up to this size are always accepted, so that groups can rebalance even when the memory for groups is exhausted. */
 const smallAssignmentBytes = 16 * 1024;
 
 /**

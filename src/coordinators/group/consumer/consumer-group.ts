@@ -193,7 +193,7 @@ export class ConsumerGroup extends ModernGroup<ConsumerMember, Assignment> imple
     if (this.isEmpty) this.#emptySince = now;
   }
 
-  /** Returns the owners of a topic's partitions. In a copy of the group, first copies them. */
+  /** Returns the owners of a topic's partitions for modification. In a copy of the group, copies the owners first. */
   #ownersToChange(topicId: string): Map<number, string> | undefined {
     const owners = this.#owners.get(topicId);
     if (owners === undefined || this.#topicsWithCopiedOwners === undefined || this.#topicsWithCopiedOwners.has(topicId)) return owners;

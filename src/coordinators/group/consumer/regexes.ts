@@ -12,7 +12,7 @@ import type { ConsumerGroup } from './consumer-group.ts';
  */
 const refreshIntervalMs = 10_000;
 
-/** The members of ConsumerGroupDraft that regular expressions need. */
+/** The properties and methods of ConsumerGroupDraft that the evaluation of regular expressions needs. */
 interface RegexDraft extends ModernGroupDraft<ConsumerGroup, ConsumerGroupRecord> {
   readonly mayDescribe: ((topic: string) => boolean) | undefined;
   saveRegexEvaluationTime(): void;

@@ -3,8 +3,8 @@ import type { DecisionBuilder } from '../decision-builder.ts';
 import type { Assignment } from './assignment.ts';
 
 /**
- * Work in one decision. Other requests of the coordinator wait for a whole decision, even if the scheduler pauses it. One step handles about
- * one partition or member. The first steps take about 10 µs each, before the code is optimized.
+ * Number of assignment steps in one decision. The coordinator's other requests wait for a whole decision, even if the scheduler pauses it.
+ * One step handles about one partition or member. The first steps take about 10 µs each, before the code is optimized.
  */
 const stepsPerDecision = 250;
 const recordsPerDecision = 25;
@@ -12,7 +12,7 @@ const recordsPerDecision = 25;
 /** The operations of a group draft that write a target assignment. */
 export interface AssignableDraft {
   readonly builder: DecisionBuilder;
-  /** The group as the log has it. The same object until the group is deleted. */
+  /** The group as stored in the log. It stays the same object until the group is deleted. */
   readonly original: object;
   readonly group: { readonly groupEpoch: number; readonly members: { has(memberId: string): boolean } };
   computeTargets(): Steps<Iterable<readonly [memberId: string, target: Assignment]>>;

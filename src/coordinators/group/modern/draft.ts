@@ -13,7 +13,10 @@ import type { ModernMember } from './reconcile.ts';
  * fast.
  */
 const largeGroupSize = 100;
-/** Maximum number of members and partitions for which a target assignment is computed at once. This takes less than 10 ms. */
+/**
+ * Maximum number of members and partitions for which a target assignment is computed in one step, not in the background. This takes less
+ * than 10 ms.
+ */
 const maxSizeAtOnce = 1_000;
 
 /** A modern group, with the type of the records that change it. */
@@ -86,8 +89,8 @@ export abstract class ModernGroupDraft<Group extends ChangeableGroup<Group, Reco
       this.writeTargetEpoch(groupEpoch);
       return;
     }
-    // Members get the target epoch as their member epoch, and clients fail if a member that has joined gets epoch 0. So a new group first
-    // gets an assignment without partitions.
+    // Give a new group an assignment without partitions first. Members get the target epoch as their member epoch, and clients fail if a
+    // joined member gets epoch 0.
     if (targetEpoch === 0) {
       this.writeTargetEpoch(groupEpoch);
       this.bumpGroupEpoch();

@@ -37,7 +37,9 @@ export function checkMemberEpoch(member: ModernMember, epoch: number, mayHaveMis
   );
 }
 
-/** Shortens the heartbeat interval of a member that waits for partitions. Otherwise, they would be idle for seconds longer. */
+/**
+ * Shortens the heartbeat interval of a member that waits for partitions. Otherwise, those partitions would stay unread for seconds longer.
+ */
 export function heartbeatIntervalOf(isWaiting: boolean, configuredMs: number): number {
   return isWaiting ? Math.min(waitingIntervalMs, configuredMs) : configuredMs;
 }

@@ -1,8 +1,8 @@
 import { IdMap, IdSet } from '#platform';
 
 /**
- * A copy of a map that takes constant time: it stores only the changes, and reads all other entries from the original. The original must not
- * change while the copy is used.
+ * A copy of a map that is created in constant time: it stores only the changes, and reads all other entries from the original. The original
+ * must not change while the copy is used.
  */
 export class MapFork<K, V> extends IdMap<K, V> {
   readonly #original: ReadonlyMap<K, V>;

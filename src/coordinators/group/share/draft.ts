@@ -38,7 +38,7 @@ export class ShareGroupDraft extends ModernGroupDraft<ShareGroup, ShareGroupReco
     this.bumpGroupEpoch();
   }
 
-  /** The subscribed partitions without a state in the share coordinator. They are assigned after their state was initialized. */
+  /** The subscribed partitions that have no state in the share coordinator yet. They are assigned only after their state is initialized. */
   uninitializedTopics(): UninitializedTopic[] {
     const { group, original } = this;
     const { topics } = this.builder.services;
@@ -57,7 +57,7 @@ export class ShareGroupDraft extends ModernGroupDraft<ShareGroup, ShareGroupReco
   }
 
   /**
-   * Replaces the lists of partitions with a state in the share coordinator, and of topics whose states are being deleted.
+   * Replaces two lists: the partitions that have a state in the share coordinator, and the topics whose states are being deleted.
    * @param attempted partitions that the caller has tried to initialize; see {@link ShareGroup.initializing}
    */
   writeStates(

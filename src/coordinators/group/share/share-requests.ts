@@ -171,7 +171,8 @@ export class ShareRequests {
   }
 
   /**
-   * Checks that start offsets can be set, which is also possible before the group exists. Members would not notice the change.
+   * Checks that the group's start offsets can be set. The group need not exist yet. It must be empty, because members would not notice the
+   * change.
    * @throws KafkaError INVALID_GROUP_ID; GROUP_ID_NOT_FOUND if it is not a share group; NON_EMPTY_GROUP
    */
   checkOffsetsCanChange(groupId: string): GroupDecision<true> {

@@ -40,7 +40,7 @@ function assignments(coordinator: TestCoordinator, ...memberIds: string[]): Reco
   );
 }
 
-test('partitions are assigned after their state was initialized, and all of them have a member', () => {
+test('partitions are assigned only after their state is initialized, and each partition gets a member', () => {
   const coordinator = new TestCoordinator({ topics: createTopics({ orders: 3 }) });
 
   const first = heartbeat(coordinator, 'a', 0, ['orders']);

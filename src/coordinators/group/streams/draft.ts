@@ -11,12 +11,15 @@ import { toTaskLists } from './tasks.ts';
 import type { ConfiguredTopology } from './topology/configure-topology.ts';
 import { requiredTopics } from './topology/topology.ts';
 
-/** The setting that changes the assignment, with the name that Kafka stores in the log. */
+/** Name of the setting that affects the assignment, as Kafka stores it in the log. */
 const standbyConfig = 'num.standby.replicas';
 
 /** Collects the records that one request writes for a streams group. */
 export class StreamsGroupDraft extends ModernGroupDraft<StreamsGroup, StreamsGroupRecord> {
-  /** The task offsets in the current heartbeat. The group gets them after the records, which may create the member or the group. */
+  /**
+   * The task offsets in the current heartbeat. They are set only after the records are applied, because the records may create the member
+   * or the group.
+   */
   reported: { readonly memberId: string; readonly offsets: TaskOffsets | undefined } | undefined;
 
   /** The group's topology with the current topics. @throws KafkaError STREAMS_INVALID_TOPOLOGY */
@@ -68,7 +71,7 @@ export class StreamsGroupDraft extends ModernGroupDraft<StreamsGroup, StreamsGro
     return { kind: 'streams-target', key: { groupId: this.groupId }, value: { assignmentEpoch, assignmentTimestamp } };
   }
 
-  /** Also counts the reported offsets, because each of them takes a step. */
+  /** The count includes the reported task offsets, because the assignor needs a step for each offset. */
   protected get partitionCount(): number {
     let count = this.topology.taskGroups.reduce((sum, { tasks }) => sum + tasks, 0) * (1 + Number(this.#assignmentConfigs[standbyConfig]));
     for (const { memberId } of this.group.members.values()) count += this.#taskOffsetsOf(memberId).length;

@@ -75,7 +75,8 @@ export function processHeartbeat(
     // The member may have missed the response with its new tasks.
     (owned !== undefined && !isSameAssignment(owned, member.assigned));
   const includesEndpoints = request.endpointInformationEpoch !== group.endpointEpoch;
-  // Kafka Streams waits only two heartbeat intervals for a missing source topic, and then shuts down.
+  // Do not shorten the heartbeat interval while a source topic is missing. Kafka Streams waits only two intervals for it, and then shuts
+  // down.
   const isWaiting =
     (group.isAssigning || member.state === 'unreleased') &&
     !status.some(({ statusCode }) => statusCode === statusCodes.missingSourceTopics);

@@ -29,7 +29,9 @@ export class StreamsGroup extends ModernGroup<StreamsMember, Assignment> impleme
   /** The settings for which the target assignment was computed. */
   assignmentConfigs: Readonly<Record<string, string>> = {};
   readonly holders: TaskHolders;
-  /** Changes with the tasks of members that serve interactive queries. It is a hash, so that it stays the same after a failover. */
+  /**
+   * Changes when the tasks of a member that serves interactive queries change. It is a hash, so that it stays the same after a failover.
+   */
   endpointEpoch = 0;
   /**
    * The member that has requested a shutdown of the whole application. Not stored, because all members receive the request within seconds.

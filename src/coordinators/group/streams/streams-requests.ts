@@ -104,7 +104,7 @@ export class StreamsRequests {
     return new StreamsGroup(groupId, builder.now.wall);
   }
 
-  /** Starts the delay of the first assignment when a member joins an empty group. Returns whether the delay has not passed yet. */
+  /** Starts the initial rebalance delay when a member joins an empty group. Returns true while the delay is still running. */
   #isFirstAssignmentDelayed({ groupId, isEmpty }: StreamsGroup, builder: DecisionBuilder): boolean {
     const { timers } = builder.services;
     const name = delayTimerName(groupId);

@@ -144,7 +144,7 @@ test('the first assignment waits for more members if there is a delay', () => {
   expect([a.active, b.active, a.status]).toEqual([['0_0', '0_2'], ['0_1', '0_3'], []]);
 });
 
-test('a member whose source topic is missing gets the full heartbeat interval, because it waits only two intervals', () => {
+test('the heartbeat interval is not shortened while a source topic is missing, because clients wait only two intervals', () => {
   const groups = start(4, { topics: createTopics({}), streamsConfig: { initialRebalanceDelayMs: 3000 } });
   const member = new TestStreamThread(groups, 'a');
 
@@ -355,7 +355,7 @@ test('a static member that has left temporarily loses its tasks when its session
   expect(other.active).toEqual(tasksOf(4));
 });
 
-test('a member learns how often to report its task offsets, and the group is described with the last ones', () => {
+test('a member learns how often to report its task offsets, and StreamsGroupDescribe returns the latest offsets', () => {
   const groups = start();
   const member = new TestStreamThread(groups, 'a');
   const offsets = (offset: bigint) => [{ subtopologyId: '0', partition: 0, offset }];
@@ -383,7 +383,7 @@ test('a joining member gets the tasks whose offsets it reports', () => {
   expect(b.active).toEqual(['0_0', '0_3']);
 });
 
-test('the first member of a new group keeps the task offsets of its join, because clients do not repeat them', () => {
+test('a new group keeps the task offsets from the join of its first member, because clients do not repeat them', () => {
   const groups = start();
 
   new TestStreamThread(groups, 'a').heartbeat(onDisk(1, 2));

@@ -111,7 +111,7 @@ test("a container's credentials are refreshed before they expire, and stay in us
   expect(requests).toHaveLength(3);
 });
 
-test("an instance's role is read with IMDSv2, and a later outage of that service is not a refusal", async () => {
+test("an instance's role is read with IMDSv2, and a later outage of that service fails as unavailable, not as refused", async () => {
   const { url, server } = await fakeEndpoint((response, { method, url: { pathname }, headers }) => {
     if (method === 'PUT' && pathname === '/latest/api/token' && headers['x-aws-ec2-metadata-token-ttl-seconds']) response.end('session');
     else if (headers['x-aws-ec2-metadata-token'] !== 'session') response.writeHead(401).end();

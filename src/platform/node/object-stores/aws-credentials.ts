@@ -26,7 +26,7 @@ export interface Credentials {
   readonly sessionToken: string | undefined;
   /** Wall-clock time; undefined if unknown. */
   readonly expiresAtMs: number | undefined;
-  /** Where they come from, for messages. */
+  /** The source of the credentials, for messages. */
   readonly source: string;
 }
 
@@ -89,7 +89,7 @@ export class AwsCredentials {
     const source = `the profile ${this.#environment['AWS_PROFILE'] || 'default'}`;
     const tokenFile = profile.get('web_identity_token_file');
     if (tokenFile !== undefined) return this.#assumeRole(tokenFile, profile.get('role_arn'), profile.get('role_session_name'));
-    // The next source would silently give another identity than the user has chosen.
+    // Reject unsupported settings. Falling back to the next source would silently use a different identity than the user has chosen.
     const unsupported = unsupportedSettings.find((name) => profile.has(name));
     if (unsupported !== undefined)
       throw new ObjectStoreError(
@@ -163,7 +163,7 @@ async function readToken(path: string): Promise<string> {
 async function request(source: string, url: string, options: Omit<TextRequest, 'timeoutMs'> & { timeoutMs?: number }): Promise<string> {
   const what = `could not get the credentials of ${source}`;
   const target = URL.parse(url);
-  // The errors of fetch would repeat a password in the URL, and an invalid header.
+  // Validate first, because the errors of fetch would reveal a password in the URL, or the value of an invalid header.
   if (target === null || target.username || target.password || !Object.values(options.headers).every(isPrintable))
     throw new ObjectStoreError('refused', `${what}: its URL or its token is invalid`);
   const { status, text } = await fetchText(target, { timeoutMs: requestTimeoutMs, redirect: 'manual', ...options }).catch(
@@ -183,7 +183,7 @@ function parseRoleCredentials(source: string, json: string): Credentials {
     const { AccessKeyId, SecretAccessKey, Token, Expiration } = JSON.parse(json);
     return toRoleCredentials(source, AccessKeyId, SecretAccessKey, Token, Expiration);
   } catch {
-    // A syntax error quotes the text, which may be a secret.
+    // Do not pass on the syntax error, because it quotes the text, which may be a secret.
     throw new ObjectStoreError('unavailable', `the response for ${source} has no credentials`);
   }
 }

@@ -28,7 +28,7 @@ async function readSections(environment: Environment, variable: string, fileName
   try {
     return parseSections(path ? await fs.promises.readFile(path, 'utf8') : '');
   } catch (error) {
-    // A service often has no access to its home directory.
+    // Ignore unreadable default files, because a service often has no access to its home directory.
     if (!environment[variable] || errorCode(error) === 'ENOENT') return new Map();
     throw new ObjectStoreError('refused', `${variable}=${path}: cannot read the file (${errorCode(error)})`, { cause: error });
   }

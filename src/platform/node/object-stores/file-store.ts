@@ -12,12 +12,12 @@ import { errorCode } from '../disk-error.ts';
 import type { ObjectStoreOptions } from './options.ts';
 import { Requests } from './requests.ts';
 
-/** A request also gets 1 ms per KiB that it transfers. */
+/** Base timeout of a request. Each KiB that the request transfers adds 1 ms. */
 const timeoutMs = 30_000;
 const namesPerPage = 100;
 /** Temporary files of this age belong to a writer that has crashed. */
 const abandonedAfterMs = 3_600_000;
-/** A backup contains password hashes and secret settings. */
+/** Only the owner may read objects, because a backup contains password hashes and secret settings. */
 const fileMode = 0o600;
 const directoryMode = 0o700;
 const markerName = '.kafka-lite-bucket';
@@ -37,7 +37,7 @@ export class FileObjectStore implements ObjectStore {
   readonly #clock: Clock;
   readonly #mayCreate: boolean;
   readonly #requests = new Requests();
-  /** False until the marker was seen. A directory that was downloaded from S3 has none. */
+  /** False until the marker file has been seen, because a directory that was downloaded from S3 has no marker. */
   #needsMarker: boolean;
   #hasCheckedRoot = false;
   #cleanUpAt = Number.NEGATIVE_INFINITY;
@@ -70,7 +70,7 @@ export class FileObjectStore implements ObjectStore {
     });
   }
 
-  /** A file takes the same way as the logs themselves, and reading it back would only check the page cache. */
+  /** Always true. A file is written in the same way as the logs themselves, and reading it back would only check the page cache. */
   async rejectsDamagedUploads(): Promise<boolean> {
     return true;
   }
@@ -182,8 +182,9 @@ export class FileObjectStore implements ObjectStore {
       if (errorCode(error) === 'EEXIST') return false;
       if (!lacksHardLinks.includes(errorCode(error) ?? '')) throw error;
     }
-    // A rename would replace a rival's object. So delete the rivals' temporary files first: each rival has then either published its
-    // object, or never will. Two writers can both fail this way. But unlike a lock file, it needs no timeout for a writer that has crashed.
+    // A rename would replace the object of a concurrent writer. So first delete the temporary files of the other writers: each of them has
+    // then either published its object, or never will. Two writers can both fail this way. But unlike a lock file, this needs no timeout
+    // for a writer that has crashed.
     const folder = dirname(temporary);
     const prefix = temporaryPrefixOf(name);
     for (const other of await fs.promises.readdir(folder))

@@ -4,7 +4,7 @@ import { errorCode } from '../disk-error.ts';
 
 /** S3 closes an idle connection after about 20 s. */
 const keepAliveMs = 15_000;
-/** TLS encrypts each write on the event loop, into a copy. */
+/** Limits each write, because TLS encrypts a write on the event loop, and into a copy. */
 const maxWriteBytes = 1024 * 1024;
 const maxErrorBytes = 64 * 1024;
 const maxBodyBytes = 2 ** 31;
@@ -70,7 +70,7 @@ export class HttpConnections {
         request.destroy();
       });
       request.on('error', (error) => {
-        // After the headers, the response reports whether it is complete.
+        // Once the headers have arrived, ignore errors of the request. The response then reports whether it is complete.
         if (hasResponse) return;
         if (request.reusedSocket && ['ECONNRESET', 'EPIPE', 'ECONNABORTED'].includes(errorCode(error) ?? '')) resolve(undefined);
         else reject(error);
@@ -106,7 +106,7 @@ async function readBody(response: http.IncomingMessage, range: ByteRange | undef
   const declared = headers['content-length'] === undefined ? undefined : Number(headers['content-length']);
   if (statusCode >= 300) return readPart(response, { position: 0, length: maxErrorBytes }, declared);
   if (range === undefined && (declared ?? 0) <= maxBodyBytes) return readPart(response, { position: 0, length: maxBodyBytes }, declared);
-  // The status says little: some servers send a range with 200, and others ignore the range.
+  // Use Content-Range instead of the status: some servers send a range with 200, and others ignore the range.
   const start = Number(/^bytes (\d+)-/.exec(headers['content-range'] ?? '')?.[1] ?? (statusCode === 206 ? range?.position : 0));
   if (range !== undefined && start <= range.position) return readPart(response, { ...range, position: range.position - start }, declared);
   response.destroy();

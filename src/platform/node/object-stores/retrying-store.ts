@@ -3,7 +3,7 @@ import type { Clock } from '../../clock.ts';
 import { type ByteRange, type ObjectStore, ObjectStoreError, type StoredObject } from '../../object-store.ts';
 import { Requests } from './requests.ts';
 
-/** A store that has never responded probably has a wrong address. The user should not wait long for that error. */
+/** Short timeout for a store that has never responded. Its address is probably wrong, and the user should not wait long for that error. */
 const firstContactTimeoutMs = 4000;
 const outageTimeoutMs = 90_000;
 
@@ -34,7 +34,7 @@ export class RetryingObjectStore implements ObjectStore {
     return this.#retry(`read ${this.location}/${name}`, () => this.#store.get(name, range));
   }
 
-  /** After a failure, the listing continues behind its last object. */
+  /** Lists the objects in a folder. After a failure, the listing resumes after the last object that it has returned. */
   async *list(folder: string, { after = '', limit = Number.POSITIVE_INFINITY } = {}): AsyncIterable<StoredObject> {
     let listing: AsyncIterator<StoredObject> | undefined;
     const next = async () => {

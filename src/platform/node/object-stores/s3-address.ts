@@ -17,7 +17,7 @@ export interface S3Address {
  * @throws ObjectStoreError 'refused', without the URL in its message
  */
 export function parseS3Address(url: string, environment: Environment, profile: Profile): S3Address {
-  // A secret can contain slashes, so a URL parser would not always recognize it.
+  // Check the raw text, because a secret can contain slashes, so a URL parser would not always recognize it.
   if (url.includes('@')) throw invalid(`the URL must not contain credentials. ${useVariables}. In a prefix, write @ as %40`);
   const [, bucket, path = '', query] = /^s3:\/\/([\w.-]+)(\/[^?]*)?(?:\?(.*))?$/i.exec(url) ?? [];
   if (bucket === undefined)

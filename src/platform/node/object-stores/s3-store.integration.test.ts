@@ -46,7 +46,7 @@ test.each([
   ['https://id:hunter2@host/name', 'must look like s3://name/prefix'],
   ['file://id:hunter2@host/share', 'three slashes'],
   ['file:hunter2', 'three slashes'],
-])('the URL %s is refused without repeating it', async (url, problem) => {
+])('the URL %s is refused, and the error message does not contain it', async (url, problem) => {
   const error = await openObjectStore(url, {}).catch((thrown) => thrown);
 
   expect(error).toMatchObject({ failure: 'refused', message: expect.stringContaining(problem) });
@@ -123,7 +123,7 @@ test('a request succeeds although the server has just closed the kept-alive conn
   expect(requests.at(-1)!.clientPort).not.toBe(requests[0]!.clientPort);
 });
 
-test('a repeated conditional write that finds an object is unavailable, because the object may be its own', async () => {
+test('a retried conditional write that finds an object fails as unavailable, because its first attempt may have written it', async () => {
   const replies = [200, undefined, 412];
   const { store } = await storeAt((response) => {
     const status = replies.shift();
@@ -167,7 +167,10 @@ test.each([
   await expect(Array.fromAsync(store.list('a/'))).rejects.toThrow(problem);
 });
 
-test.each([true, false])('an upload has a checksum, and a wrong one shows whether the server checks it (%s)', async (checks) => {
+test.each([
+  true,
+  false,
+])('an upload has a checksum, and a probe with a wrong checksum shows whether the server checks it (%s)', async (checks) => {
   const { store, requests } = await storeAt((response, { headers, body }) =>
     checks && headers['content-md5'] !== createHash('md5').update(body).digest('base64')
       ? response.writeHead(400).end('<Error><Code>BadDigest</Code></Error>')

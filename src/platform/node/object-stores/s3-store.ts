@@ -19,7 +19,7 @@ const hashedBytesPerTurn = 1024 * 1024;
 const methods = { read: 'GET', write: 'PUT', list: 'GET', delete: 'DELETE' } as const;
 
 type S3Request = Partial<Pick<HttpRequest, 'url' | 'headers' | 'body' | 'range'>> & {
-  /** A response with this status is a result, and no error. */
+  /** A response with this status counts as a result, not as an error. */
   readonly expectedStatus?: number;
 };
 
@@ -77,7 +77,7 @@ export class S3ObjectStore implements ObjectStore {
         String(await this.#request('list', folder, { url: `${bucketUrl}/?${query.join('&')}` })),
         'ListBucketResult',
       );
-      // The page of a proxy must not count as an empty bucket.
+      // Reject a response that is not a listing. Otherwise, the HTML page of a proxy would look like an empty bucket.
       if (page === undefined) throw failure('unavailable', 'the response is not a listing. Check the endpoint');
       const objects: StoredObject[] = [];
       for (const element of elementsOf(page, 'Contents')) {
@@ -127,7 +127,7 @@ export class S3ObjectStore implements ObjectStore {
         throw new ObjectStoreError(failure, `${what}: ${reason}`, { cause });
       });
       if (response.status < 300 || response.status === request.expectedStatus) return response.body;
-      // The range starts behind the end of the object.
+      // The range starts after the end of the object.
       if (response.status === 416) return Buffer.alloc(0);
       if ([400, 401, 403].includes(response.status)) this.#credentials.forget();
       const [failure, reason] = explainResponse(response, { action, address, credentials, nowMs: this.#clock.now() });
@@ -139,7 +139,7 @@ export class S3ObjectStore implements ObjectStore {
     request: Pick<HttpRequest, 'method' | 'url' | 'headers'>,
     { accessKeyId, secretAccessKey, sessionToken }: Credentials,
   ): Promise<Record<string, string>> {
-    // Each day and each refresh adds a key.
+    // Limit the cache, because each new day and each refresh of the credentials adds a signing key.
     if (this.#signingKeys.size > 8) this.#signingKeys.clear();
     const signer = new AwsV4Signer({
       ...request,

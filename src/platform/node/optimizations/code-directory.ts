@@ -10,7 +10,7 @@ const stickyBit = 0o1000;
 
 const codeCache = new Optimization();
 
-/** Returns the reason why this process keeps no compiled code. */
+/** Returns the reason why this process does not cache compiled code; undefined if it does. */
 export function checkCodeCache(): Obstacle | undefined {
   return findDisablingVariable() ?? (openCodeDirectory('node') === undefined ? 'no private temporary directory' : undefined);
 }

@@ -4,31 +4,34 @@ import { setTimeout } from './real-timers.ts';
 import { trimFreeMemory } from './return-free-memory.ts';
 
 const MiB = 1024 * 1024;
-/** A larger broker has room for all the garbage that V8 keeps, and its collections would take too long. */
+/**
+ * Brokers with more memory do not collect early. They have room for all the garbage that V8 keeps, and their collections would take too
+ * long.
+ */
 const maxLimitBytes = 512 * MiB;
 /**
- * Free memory below which each kind of collection runs. The rest is for code, for the kernel, and for the requests that arrive until the
- * next look. A major collection blocks for about 60 ms, so an ordinary load must not reach it.
+ * Free memory below which each kind of collection runs. This reserve is for code, for the kernel, and for the requests that arrive before
+ * the next check. A major collection blocks for about 60 ms, so an ordinary load must not trigger one.
  */
 const reserveBytes = { minor: 72 * MiB, major: 48 * MiB };
 /** Smallest growth since the last collection that is worth another one. */
 const minGrowthBytes = 8 * MiB;
-/** The fastest growth to expect. The further the limit is, the longer the next look can wait. */
+/** The fastest expected memory growth. The further the process is from its limit, the longer the next check can wait. */
 const growthPerMs = MiB / 2;
 const minIntervalMs = 5;
 
 const statusFile = '/proc/self/status';
 
 /**
- * Collects garbage before a small broker reaches its memory limit. V8 knows only the limit of its heap, and lets dead buffers grow by
- * 64 MB. One fast client leaves that many within 0.1 s. Only works on Linux.
+ * Collects garbage before a small broker reaches its memory limit. V8 knows only the limit of its heap, and lets dead buffers grow by 64
+ * MB. One fast client creates that much garbage within 0.1 s. Only works on Linux.
  */
 export function collectNearLimit(limitBytes: number): void {
   if (limitBytes > maxLimitBytes || !v8Flags.isActive || !existsSync(statusFile)) return;
-  // V8 would take several of these collections in a row for a heap that is full, and end the process.
+  // Otherwise, V8 would mistake several of these collections in a row for a full heap, and end the process.
   setV8Flag('detect-ineffective-gcs-near-heap-limit', false);
   const measure = anonymousMemoryReader();
-  /** The least memory since the last collection of each kind. */
+  /** The lowest memory usage since the last collection of each kind. */
   const floors = { minor: 0, major: 0 };
   const headroomOf = (kind: keyof typeof floors, usedBytes: number) => {
     floors[kind] = Math.min(floors[kind], usedBytes);

@@ -40,7 +40,7 @@ test.runIf(hasDescriptors)('direct reads bypass the stream, keep their bytes, an
   expect(onStreamData).not.toHaveBeenCalled();
 });
 
-test('a socket that is paused in the event in which it starts to read directly stops reading', async () => {
+test('a socket stops reading if it is paused in the same event in which it switches to direct reads', async () => {
   const [client, accepted] = await connectedPair();
   let receivedBytes = 0;
   accepted.once('data', () => {

@@ -6,7 +6,10 @@ import { isNode, type Obstacle, Optimization } from './optimization.ts';
 
 /** The size of Node's own reads. */
 const readBytes = 64 * 1024;
-/** Small reads share a block, which stays in memory as long as any of them. The blocks of Node's own pool are too large for that. */
+/**
+ * Small reads share a block, which stays in memory as long as any of these reads is referenced. The blocks of Node's own pool are too large
+ * for that.
+ */
 const blockBytes = 8 * 1024;
 const maxSharedBytes = blockBytes / 4;
 
@@ -28,14 +31,15 @@ export function readDirectly(socket: Socket, onData: (bytes: Buffer) => void): b
   const fields = socket as PrivateSocket;
   const symbols = Object.getOwnPropertySymbols(socket);
   const [buffer, callback] = ['kBuffer', 'kBufferCb'].map((name) => symbols.find(({ description }) => description === name));
-  // Bytes that the stream holds would arrive after later ones.
+  // Do not switch while the stream has buffered bytes, because they would be delivered after later bytes.
   if (plainDescriptorOf(socket) === undefined || socket.readableLength > 0) return false;
   if (buffer === undefined || callback === undefined || fields._handle?.useUserBuffer === undefined) return false;
   const shared = (readBuffer ??= Buffer.allocUnsafeSlow(readBytes));
   fields[buffer] = shared;
   fields[callback] = (length: number) => {
     onData(copyOf(shared, length));
-    // False stops the reading. After its last `data` event, the stream starts to read once more, even if it was paused.
+    // Returning false stops the reading. This is needed because the stream starts to read once more after its last `data` event, even if it
+    // was paused.
     return !socket.isPaused();
   };
   fields._handle.useUserBuffer(shared);
@@ -43,8 +47,8 @@ export function readDirectly(socket: Socket, onData: (bytes: Buffer) => void): b
 }
 
 /**
- * Writes to the descriptor of an idle socket.
- * @returns the bytes that the stream must still send. The stream also reports any error, because it gets the same one
+ * Writes directly to the descriptor of an idle socket. Ignores errors, because the stream then gets the same error and reports it.
+ * @returns the bytes that the stream must still send
  */
 export function writeDirectly(socket: Socket, bytes: Uint8Array): Uint8Array[] | undefined {
   const descriptor = socket.writableLength > 0 ? undefined : plainDescriptorOf(socket);

@@ -61,7 +61,10 @@ type Collector = (options?: { type: 'minor' }) => void;
 
 let collect: Collector | undefined;
 
-/** Collects the garbage of this thread now: that of young objects, or all. A major collection blocks for as long as the heap is large. */
+/**
+ * Collects the garbage of this thread now: only young objects (`minor`), or all objects (`major`). The larger the heap, the longer a major
+ * collection blocks.
+ */
 export function collectGarbage(kind: 'minor' | 'major' = 'major'): void {
   if (!v8Flags.isActive) return;
   collect ??= findCollector() ?? borrowCollector();
@@ -73,7 +76,7 @@ export function collectGarbage(kind: 'minor' | 'major' = 'major'): void {
 function borrowCollector(): Collector | undefined {
   setV8Flag('expose-gc', true);
   const collector = findCollector();
-  // If it is missing, the host has set the flag through --expose-gc-as, or another thread has just reset it.
+  // Reset the flag only if `gc` was found. If not, the host has set the flag through --expose-gc-as, or another thread has just reset it.
   if (collector !== undefined) setV8Flag('expose-gc', false);
   return collector;
 }

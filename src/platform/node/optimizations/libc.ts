@@ -128,14 +128,14 @@ export function requireKoffi(): Koffi | undefined {
   if (isMainThread && !isExitGuarded) {
     isExitGuarded = true;
     process.on('exit', (code) => {
-      // Skip koffi's destructors if they would deadlock. They fsync stderr, and report a failure on stderr while they hold its lock.
+      // Skip koffi's destructors if they would deadlock. They fsync stderr while they hold its lock, and then report a failure on stderr.
       if (failsToSyncStderr()) koffi.load(null).func('_exit', 'void', ['int'])(code);
     });
   }
   return koffi;
 }
 
-/** True if stderr is closed, or is a file on a failed disk. Pipes and terminals only lack fsync. */
+/** True if stderr is closed, or is a file on a failed disk. False for pipes and terminals, which just do not support fsync. */
 function failsToSyncStderr(): boolean {
   try {
     fsyncSync(2);

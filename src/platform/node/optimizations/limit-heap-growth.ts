@@ -13,8 +13,8 @@ const slowGrowthPercent = 25;
 const smallYoungBytes = 16 * 1024 * 1024;
 
 /**
- * Lets V8's heap grow only while garbage collections are frequent. A large heap saves CPU time under a heavy load. But V8 also reaches
- * that size under a light load, only later, and then saves almost nothing.
+ * Lets V8's heap grow only while garbage collections are frequent. A large heap saves CPU time under a heavy load. Under a light load, V8
+ * would reach the same size, only later, and the large heap would save almost nothing.
  */
 export function limitHeapGrowth(rareMs = defaultRareMs): void {
   if (!v8Flags.isActive) return;
@@ -23,7 +23,8 @@ export function limitHeapGrowth(rareMs = defaultRareMs): void {
   let lastMinorAt = 0;
   let mayYoungGrow = true;
 
-  // Raise the percentage only for a series, because V8 reads it again after a collection, when it has swept the heap.
+  // Raise the growth percentage only after a series of major collections, because V8 reads it again after a collection, when it has swept
+  // the heap.
   const afterMajor = () => {
     if (++majorsInSeries === frequentMajors) setV8Flag('heap-growing-percent', fastGrowthPercent);
     clearTimeout(quietTimer);

@@ -75,7 +75,7 @@ class PromiseTimer {
     this.#waiting = undefined;
   }
 
-  /** Starts a new wait for the remaining time, because a running one cannot be changed. */
+  /** Starts a new wait for the remaining time, because `ref` cannot be changed for a running wait. */
   #setRef(hasRef: boolean): this {
     const needsNewWait = hasRef !== this.#hasRef && this.#waiting !== undefined;
     this.#hasRef = hasRef;

@@ -1,6 +1,7 @@
 /**
- * The real timers and clocks of this process, even if a test has installed fake ones before or after this module was loaded. Brokers in a
- * test's process would otherwise stop. All of platform/ imports them from here, and packaging/bundle.ts makes bundled libraries do the same.
+ * The real timers and clocks of this process, even if a test has installed fake ones before or after this module was loaded. With fake
+ * timers, brokers in a test's process would stop. All of platform/ imports its timers from here, and packaging/bundle.ts makes bundled
+ * libraries do the same.
  */
 import perfHooks from 'node:perf_hooks';
 import timers from 'node:timers';
@@ -51,7 +52,7 @@ export function rejectFatalFakeTimers(): void {
     );
 }
 
-/** Keeps the process alive until `close` or `unref` is called. The timers and sockets of brokers do not. */
+/** Keeps the process alive until `close` or `unref` is called. The timers and sockets of brokers do not keep it alive. */
 export function keepProcessAlive(): { ref(): void; unref(): void; close(): void } {
   const timer = setInterval(() => {}, 2 ** 30);
   return { ref: () => void timer.ref(), unref: () => void timer.unref(), close: () => clearInterval(timer) };

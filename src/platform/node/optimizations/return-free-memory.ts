@@ -8,7 +8,7 @@ const busyCpuShare = 0.3;
 const minGrowthBytes = 8 * 1024 * 1024;
 
 /**
- * Makes glibc return its free pages to the operating system while the load is light. By itself, it returns only the end of each thread's
+ * Makes glibc return its free pages to the operating system while the load is light. By itself, glibc returns only the end of each thread's
  * arena. So V8's compilers and each worker thread that has ended leave about 10 MB behind. A call takes a few milliseconds. Does nothing
  * with other C libraries, or without koffi.
  */

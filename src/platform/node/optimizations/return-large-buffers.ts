@@ -4,9 +4,12 @@ import { requireKoffi } from './libc.ts';
 
 /** Parameters of glibc's `mallopt`. */
 const [trimThreshold, mmapThreshold] = [-1, -3];
-/** Requests and batches of the default size stay below this. Mapping new pages for each of them would cost CPU time. */
+/**
+ * Buffers above this size get their own memory mapping. Requests and batches of the default size stay below it, because mapping new pages
+ * for each of them would cost CPU time.
+ */
 const largeBufferBytes = 2 * 1024 * 1024;
-/** With a small heap, that CPU time is the lesser cost. */
+/** A lower threshold for small heaps, where memory matters more than the CPU time for mapping pages. */
 const smallHeapBufferBytes = 128 * 1024;
 /** A process with this much memory keeps the default, which is faster. */
 const largeHeapBytes = 2 ** 30;

@@ -27,7 +27,7 @@ import { checkDepth, Mismatch, Reader, wireTypes } from '../payload/wire.ts';
 import { parseFloatingPoint, unescapeBytes } from '../text/literals.ts';
 import { labels, typeCodes, visibilities } from './codes.ts';
 
-/** A .proto file always has a character that base64 lacks. */
+/** Whether the text is a descriptor in base64. A .proto file always has a character that base64 lacks. */
 export function isDescriptor(text: string): boolean {
   return !/[^\w+/=\r\n-]/.test(text) && /^[A-Za-z\d]/.test(text);
 }
@@ -165,7 +165,7 @@ class DescriptorReader {
       field.oneof = oneofs[oneofIndex] ?? fail(`field ${field.name} is in a oneof that does not exist`);
       field.oneof.fields.push(field);
     }
-    // The others belong to optional fields of proto3.
+    // Skip oneofs without fields, which belong to optional fields of proto3.
     for (const oneof of oneofs) if (oneof.fields.length > 0) message.oneofs.push(oneof);
     for (const bytes of fields.list(3)) yield* this.#message(bytes, message, depth + 1);
     for (const bytes of fields.list(4)) yield* this.#enum(bytes, message);
@@ -237,7 +237,7 @@ class DescriptorReader {
   }
 }
 
-/** The range of an enum includes its end, and that of a message does not. */
+/** In a descriptor, the range of an enum includes its end, but the range of a message does not. */
 function rangeOf(fields: Fields, type: Message | Enum): NumberRange {
   const isEnum = type instanceof Enum;
   const range = new NumberRange(type.file, 0);

@@ -119,7 +119,7 @@ class DescriptorWriter {
     yield* this.#reservedAndVisibility(type, 4);
   }
 
-  /** @param number the first of three fields */
+  /** @param number the field number of the first of the three descriptor fields to write */
   *#reservedAndVisibility(type: Message | Enum, number: number): Steps<void> {
     yield* this.#each(number, type.reservedRanges, ({ from, to }) => {
       this.#integer(1, from);

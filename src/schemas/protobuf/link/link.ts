@@ -33,7 +33,7 @@ import { checkEnum, checkField, checkMessage, type OptionOf, type Report } from 
 import { Package, type Symbols } from './symbols.ts';
 
 export interface LinkContext {
-  /** Has the imports of the file, and gets the file. */
+  /** The symbol table. It already contains the imports of the file, and the linker adds the file itself. */
   readonly symbols: Symbols;
   /** Whether to reject what protoc rejects. If not, a missing type stays unresolved, and an invalid option stays text. */
   readonly isStrict: boolean;
@@ -101,7 +101,7 @@ class Linker {
     throw invalidSchema(reason, this.#file.source, at);
   }
 
-  /** Reports a mistake that a registered schema may have. */
+  /** Reports a mistake that is tolerated in an already registered schema. */
   readonly #report: Report = (reason, at) => {
     if (this.#context.isStrict) this.#fail(reason, at);
   };
@@ -122,7 +122,7 @@ class Linker {
     this.#annotated.push({ definition, kind, scope: { symbols: this.#context.symbols, file: this.#file, message }, asText: [] });
   }
 
-  /** Counts a name that a descriptor or a list of names repeats. */
+  /** Adds the length of a full name to the limited total, because a descriptor or a list of names repeats the name. */
   #countName({ fullName }: Named, at: number): void {
     if ((this.#namesLength += fullName.length) > protobufLimits.maxOutputLength)
       this.#fail(`the full names of all types have more than ${protobufLimits.maxOutputLength} characters. Shorten them.`, at);
@@ -270,7 +270,9 @@ class Linker {
     }
   }
 
-  /** The value of a feature of editions, or what the syntax implies. These features can be set only on their target and on the file. */
+  /**
+   * The value of an editions feature, or the value that the syntax implies. These features can be set only on their target and on the file.
+   */
   #feature(target: Named, name: keyof typeof features): unknown {
     const file = this.#file;
     const setOn = (definition: Definition) => standardOption(this.#option(definition, 'features') as MessageValue | undefined, name);
@@ -346,7 +348,7 @@ class Linker {
   }
 }
 
-/** The values in proto2, in proto3, and by default in editions. */
+/** The value of each feature in proto2, in proto3, and by default in editions. */
 const features = {
   field_presence: ['EXPLICIT', 'IMPLICIT', 'EXPLICIT'],
   enum_type: ['CLOSED', 'OPEN', 'OPEN'],

@@ -55,7 +55,7 @@ export function* loadFile({ schema, references }: SchemaText, isStrict: boolean)
   return { file, symbols: yield* linkWithImports(file, files, isStrict) };
 }
 
-/** Gives the references that nothing imports to the imports that have none. Confluent accepts a reference whose name is not the path. */
+/** Assigns unused references to the imports that have no reference. Confluent accepts a reference whose name is not the import path. */
 function renameUnusedReferences(main: ProtoFile, references: Map<string, ProtoFile>): void {
   const paths = new Set([main, ...references.values()].flatMap(({ imports }) => imports.map(({ path }) => path)));
   const unused = [...references.keys()].filter((name) => !paths.has(name) && !isBuiltInFile(name));
@@ -90,7 +90,7 @@ function* linkWithImports(main: ProtoFile, references: ReadonlyMap<string, Proto
   return symbols;
 }
 
-/** Returns the direct and indirect imports with their paths, each after its own imports. A cycle ends where it closes. */
+/** Returns the direct and indirect imports with their paths, each after its own imports. An import that closes a cycle is not followed. */
 function* sortImports(main: ProtoFile, findFile: (path: string) => ProtoFile | undefined): Steps<Map<ProtoFile, string>> {
   const sorted = new Map<ProtoFile, string>();
   const seen = new Set<ProtoFile | undefined>([undefined]);

@@ -17,7 +17,7 @@ export interface OptionScope {
 
 const isExtension = (named: Named | undefined): named is Field => named instanceof Field && named.extendee !== undefined;
 
-/** @param name an extension is in brackets of either kind */
+/** @param name a field name, or the name of an extension in round or square brackets */
 function findField(type: Message, name: string, { symbols, file, message }: OptionScope): Field | undefined {
   let field: Field | undefined;
   if (name.startsWith('(') || name.startsWith('[')) {
@@ -25,7 +25,7 @@ function findField(type: Message, name: string, { symbols, file, message }: Opti
     const full = name.startsWith('[') ? symbols.find(name.slice(1, -1)) : undefined;
     field = extendsType(full) ? full : symbols.resolve(name.slice(1, -1), file, message, extendsType);
   } else {
-    // The text format names a group like its message.
+    // In the text format, a group field has the name of its message.
     const member = type.members.get(name);
     field = member instanceof Field ? member : type.fieldsByName.get(name.toLowerCase());
     if (field?.extendeeName !== undefined || (field?.name !== name && field?.message?.name !== name)) return undefined;
@@ -51,7 +51,7 @@ function nest(path: readonly string[], value: OptionValue): OptionValue {
   return path.reduceRight<OptionValue>((inner, name) => ({ kind: 'message', entries: [{ name, value: inner }] }), value);
 }
 
-/** Adds an option that {@link isKnownOption}. @throws Mismatch */
+/** Adds an option for which {@link isKnownOption} is true. @throws Mismatch */
 export function addOption({ path, value }: Option, target: MessageValue, scope: OptionScope): void {
   const add = (value: OptionValue, parent: MessageValue, field: Field): void => {
     if (value.kind === 'list') {
@@ -133,7 +133,7 @@ export function fitsLimits(options: readonly Option[]): boolean {
   return options.reduce((size, { path, value }) => size + path.length + sizeOf(value, path.length), 0) <= protobufLimits.maxOptionValues;
 }
 
-/** The value of a standard option, such as `packed` or `features.enum_type`. An enum is its name. */
+/** The value of a standard option, such as `packed` or `features.enum_type`. An enum value is returned as its name. */
 export function standardOption(values: MessageValue | undefined, name: string): Value | undefined {
   const field = values?.type.fieldsByName.get(name);
   const value = field && values!.fields.get(field)?.[0];

@@ -15,7 +15,10 @@ export class Package {
 export class Symbols implements Extensions {
   readonly #root = new Package(undefined);
   readonly #packages = new Map<ProtoFile, Package>();
-  /** By the name of the extended message, because a reference can replace a built-in file that other built-in files use. */
+  /**
+   * Extensions, keyed by the name of the extended message. The name is the key because a reference can replace a built-in file that other
+   * built-in files use.
+   */
   readonly #extensions = new Map<string, Map<number, Field>>();
 
   /** Finds or creates the package of a file. It replaces a definition with the same name. */
@@ -31,7 +34,7 @@ export class Symbols implements Extensions {
     return found;
   }
 
-  /** Adds a file that was linked with other symbols. */
+  /** Adds a file that was already linked with another symbol table. */
   addLinked(file: ProtoFile): void {
     const { members } = this.packageOf(file);
     for (const named of [...file.messages, ...file.enums, ...file.extensions]) if (!members.has(named.name)) members.set(named.name, named);

@@ -4,7 +4,7 @@ import { jsonFormOf } from './json-forms.ts';
 import { MessageValue, type Value } from './message-value.ts';
 import { Mismatch } from './wire.ts';
 
-/** After so many fields, an example gets only required ones. */
+/** After this many fields, an example gets only required fields. */
 const maxOptionalFields = 500;
 const maxFields = 100_000;
 const maxOptionalDepth = 8;

@@ -3,7 +3,7 @@ import { decimalToJson, integerFromJson, type JsonNode, maxExactDigits, parseTim
 import { type Field, type Message, toCamelCase } from '../definitions.ts';
 import { MessageValue } from './message-value.ts';
 
-/** A form that is a string. A value that has no such string, such as a time after the year 9999, is an object with its fields. */
+/** A JSON form that is a string. A value without such a string, such as a time after the year 9999, becomes an object with its fields. */
 interface TextForm {
   readonly kind: 'text';
   readonly expected: string;
@@ -98,7 +98,10 @@ const decimal: TextForm = {
 
 const wrapped = ['Double', 'Float', 'Int64', 'UInt64', 'Int32', 'UInt32', 'Bool', 'String', 'Bytes'];
 
-/** With the types of the fields 1, 2 and so on, because a schema can define another message with the same name. */
+/**
+ * The JSON forms by message name. Each entry also lists the types of the fields 1, 2 and so on, because a schema can define another message
+ * with the same name.
+ */
 const forms = new Map<string, readonly [string, JsonForm]>([
   ['google.protobuf.Timestamp', ['int64, int32', timestamp]],
   ['google.protobuf.Duration', ['int64, int32', duration]],
@@ -127,5 +130,5 @@ function shapeOf({ number, isRepeated, scalar, message, enum: enumType }: Field,
 
 export const isNullValue = (field: Field): boolean => field.enum?.fullName === 'google.protobuf.NullValue';
 
-/** The key of the fields that the schema does not have. Its value is their bytes, so that they survive the round trip. */
+/** The JSON key for fields that the schema does not have. Its value contains their bytes, so that they survive the round trip. */
 export const unknownFieldsKey = '@unknown';

@@ -5,11 +5,11 @@ import { protobufLimits } from '../limits.ts';
 import { readZigzag } from './scalars.ts';
 import { Mismatch, type Reader, Writer } from './wire.ts';
 
-/** Paths with fewer indexes start with a byte that is not a valid tag. */
+/** Minimum number of indexes for which a path can be confused with a field. A shorter path starts with a byte that is not a valid tag. */
 const shortestAmbiguousPath = 4;
 
 /**
- * Reads the path, if the payload has one. @kafkajs/confluent-schema-registry omits it, and means the first message.
+ * Reads the message path, if the payload has one. @kafkajs/confluent-schema-registry omits the path, which then means the first message.
  * @throws Mismatch
  */
 export function readMessagePath(reader: Reader, file: ProtoFile): Message {
@@ -29,14 +29,17 @@ export function readMessagePath(reader: Reader, file: ProtoFile): Message {
   return first;
 }
 
-/** Returns -1 if the bytes are no index, because they may be a field instead. */
+/** Reads one index of the path. Returns -1 if the bytes are not an index, because they may be a field instead. */
 function readIndex(reader: Reader): number {
   const end = Math.min(reader.at + 3, reader.end);
   for (let at = reader.at; at < end; at++) if (reader.bytes[at]! < 0x80) return readZigzag(reader);
   return -1;
 }
 
-/** Most serializers count map entries, as the descriptor does. @confluentinc/schemaregistry does not, so its index can hit an entry. */
+/**
+ * Finds the message at an index. Most serializers count map entries, as the descriptor does. @confluentinc/schemaregistry does not, so its
+ * index can point to a map entry.
+ */
 function messageAt(messages: readonly Message[], index: number): Message | undefined {
   if (!messages[index]?.owner?.isMap) return messages[index];
   return getOrInsert(withoutEntries, messages, () => messages.filter(isRecordType))[index];

@@ -1,4 +1,4 @@
-/** The value of a message, between its bytes and its JSON. Options have such values too. */
+/** The in-memory value of a message: the intermediate form between its bytes and its JSON. Options have such values too. */
 import type { Extensions, Field, Message, Oneof } from '../definitions.ts';
 import { int32, type Scalar, type ScalarValue } from './scalars.ts';
 import { checkDepth, type Reader, Writer, wireTypes } from './wire.ts';
@@ -57,7 +57,7 @@ export class MessageValue {
     return child;
   }
 
-  /** The fields that belong on the wire, by number. A field without presence does not if it is zero. */
+  /** The fields to encode, sorted by number. A field without presence is omitted if its value is zero. */
   presentFields(): [Field, Value[]][] {
     const isPresent = ([field, [value]]: [Field, Value[]]) => field.isRepeated || field.hasPresence || !isZero(value!);
     return [...this.fields].filter(isPresent).sort(([a], [b]) => a.number - b.number);

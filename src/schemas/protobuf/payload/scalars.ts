@@ -42,7 +42,7 @@ function zigzag<Value extends number | bigint>(name: string, code: number, zero:
   );
 }
 
-/** @param method the end of the names of Buffer's methods */
+/** @param method the suffix of the names of Buffer's read and write methods */
 function fixed(
   name: string,
   code: number,

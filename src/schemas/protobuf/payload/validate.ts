@@ -67,7 +67,7 @@ function isText(bytes: Buffer, start: number, end: number): boolean {
   return at === end || isUtf8(bytes.subarray(at, end));
 }
 
-/** Finds the index of an item only after it has failed. The fields before it are valid. */
+/** Counts the earlier tags of a field, to find the index of an item that has failed validation. The fields before that item are valid. */
 function countTags(bytes: Buffer, start: number, end: number, wanted: number): number {
   const reader = new Reader(bytes, undefined, start, end);
   let count = 0;

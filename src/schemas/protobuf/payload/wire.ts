@@ -6,7 +6,10 @@ import { protobufLimits } from '../limits.ts';
 
 export const wireTypes = { varint: 0, fixed64: 1, length: 2, groupStart: 3, groupEnd: 4, fixed32: 5 } as const;
 
-/** Data does not match its type. Each level adds its part of the path while the stack unwinds. It is no Error, to save the stack trace. */
+/**
+ * Thrown if data does not match its type. Each level adds its part of the path while the stack unwinds. It is not an Error, to avoid the
+ * cost of a stack trace.
+ */
 export class Mismatch {
   readonly reason: string;
   readonly path: (string | number)[] = [];
@@ -40,7 +43,10 @@ export class Work extends PayloadWork {
   }
 }
 
-/** The work on Protobuf is proportional to its bytes, whatever the schema. This lower rate limits the memory of decoded messages. */
+/**
+ * Creates the work limit for a message. For Protobuf, the work is proportional to the bytes, whatever the schema. So the rate per byte is
+ * lower, which limits the memory of decoded messages.
+ */
 export function workForMessage(bytes: number): Work {
   return new Work(workForPayload(bytes, 8));
 }
@@ -102,7 +108,7 @@ export class Reader {
     return (this.at += length) - length;
   }
 
-  /** Reads a length, and checks that so many bytes follow. */
+  /** Reads a length, and checks that this many bytes follow. */
   length(): number {
     const length = this.varint() + (this.high >>> 0) * 2 ** 32;
     if (length > this.end - this.at) throw this.#tooShort(length);

@@ -9,7 +9,7 @@ const controlCharacter = /[^\P{Cc}\s]/u;
 
 /**
  * Decodes a Protobuf message without its schema, as JSON with field numbers as names. A repeated field becomes an array. Strings, messages
- * and bytes have the same wire type, so it guesses in this order. Bytes become hexadecimal digits after `0x`.
+ * and bytes have the same wire type, so the decoder tries them in this order. Bytes become hexadecimal digits after `0x`.
  * @throws PayloadError
  */
 export function decodeWithoutSchema(payload: Buffer): string {
@@ -20,7 +20,7 @@ export function decodeWithoutSchema(payload: Buffer): string {
   }
 }
 
-/** Stands in for the schema of such a message. */
+/** Placeholder schema for a message that is decoded without its schema. */
 export const unknownSchema = { type: 'PROTOBUF', decode: decodeWithoutSchema } as const;
 
 function messageToJson(reader: Reader, group: number, depth: number): string {
@@ -56,7 +56,7 @@ function guessContent(reader: Reader, depth: number): string {
     if (depth < maxDepth) return messageToJson(new Reader(bytes, reader.work), 0, depth + 1);
   } catch (exception) {
     if (!(exception instanceof Mismatch)) throw exception;
-    // Throws again if the limit of work was the reason.
+    // Throws again if the Mismatch was caused by the work limit.
     reader.work.spend(0);
   }
   return `"0x${bytes.toString('hex')}"`;

@@ -23,7 +23,10 @@ import { scalars } from '../payload/scalars.ts';
 import { OptionParser } from './parse-options.ts';
 import { Tokens } from './tokens.ts';
 
-/** Adds the definitions in its text to a file. It checks only the grammar; the linker checks names and numbers. @throws RegistryError */
+/**
+ * Parses the text of a file, and adds the definitions to the file. Checks only the grammar; the linker checks names and numbers. @throws
+ * RegistryError
+ */
 export function parseText(file: ProtoFile): Steps<void> {
   return new Parser(file).parse();
 }
@@ -137,7 +140,7 @@ class Parser {
     return this.#block(oneof, () => this.#field(message, message.fields, { oneof }));
   }
 
-  /** Returns steps only for a group. */
+  /** Parses a field. Returns steps to run only if the field is a group. */
   #field(container: Container, fields: Field[], place: { oneof?: Oneof; extendeeName?: string }): Steps<void> | undefined {
     const tokens = this.#tokens;
     const { at } = tokens;

@@ -100,7 +100,7 @@ class Printer {
     for (const item of items) {
       const steps = print(item);
       if (steps !== undefined) yield* steps;
-      // A yield passes through all enclosing messages, so it is too slow for each item.
+      // Yield only every 200 lines. A yield passes through all enclosing messages, so yielding for each item would be too slow.
       if (this.#lines.length - this.#linesAtPause < 200) continue;
       this.#linesAtPause = this.#lines.length;
       yield;
@@ -126,7 +126,7 @@ class Printer {
       this.#sorted([...blocks], ([a], [b]) => compareText(a, b)),
       ([extendee, fields]) => this.#fieldBlock(`extend ${extendee} `, undefined, fields, container),
     );
-    // Only groups in extensions leave messages for this place.
+    // Print the remaining messages. Messages remain only if an extension contains a group.
     for (const message of messages.slice(this.#printedMessages.get(container) ?? 0)) if (!message.owner) yield* this.#message(message);
   }
 
@@ -213,7 +213,7 @@ class Printer {
     this.#open('{');
     yield* this.#reserved(type);
     yield* this.#optionStatements(type);
-    // The order stays, because the first value is the default.
+    // Keep the order of the values, because the first value is the default.
     yield* this.#section(type.values, (value) => {
       this.#line(`${value.name} = ${value.number}`);
       return this.#endWithOptions(value);

@@ -20,7 +20,7 @@ export class Tokens {
     this.take();
   }
 
-  /** Whether the parser should yield. It does not after each statement, because a yield passes through all enclosing messages. */
+  /** Whether the parser should yield now. It does not yield after each statement, because a yield passes through all enclosing messages. */
   needsPause(): boolean {
     if (this.#sincePause < 500) return false;
     this.#sincePause = 0;
@@ -64,7 +64,7 @@ export class Tokens {
     return isIdentifier(this.next) ? this.take() : this.unexpected(what);
   }
 
-  /** Identifiers with dots between them, and perhaps before them. */
+  /** Reads a dotted name, which may start with a dot. */
   name(what: string): string {
     const { at } = this;
     let name = (this.acceptOneOf('.') ?? '') + this.identifier(what);

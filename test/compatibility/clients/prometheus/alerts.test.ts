@@ -10,7 +10,7 @@ import { promtool } from './prometheus-process.ts';
 describe.runIf(thirdParty.prometheus !== undefined)('the shipped alerts', () => {
   const command = thirdParty.prometheus!;
 
-  test('each story that was recorded from real brokers raises exactly its alerts', async () => {
+  test('each scenario that was recorded from real brokers raises exactly its expected alerts', async () => {
     const found = await findAlerts(command, new Map(Object.keys(stories).map((name) => [name, readRecording(name)])));
 
     expect(found).toEqual(Object.fromEntries(Object.entries(stories).map(([name, { alerts }]) => [name, alerts])));
@@ -25,7 +25,7 @@ describe.runIf(thirdParty.prometheus !== undefined)('the shipped alerts', () => 
     expect(found).toEqual(Object.fromEntries(problemKinds.map((kind) => [kind, [expect.any(String)]])));
   });
 
-  test('the alerts that no story raises pass their written cases', async () => {
+  test('alerts that no recorded scenario raises pass their test cases in alert-cases.yml', async () => {
     const { code, stdout, stderr } = await promtool(command, ['test', 'rules', join(import.meta.dirname, 'alert-cases.yml')]);
 
     expect(code, stdout + stderr).toBe(0);

@@ -22,7 +22,7 @@ const scopes = {
 
 const labels = { user: 'User', 'client-id': 'Client id', ip: 'IP address' } as const;
 
-/** Sets the quotas of some clients. @param quota the existing one; missing for a new one */
+/** Sets the quotas of some clients. @param quota the quota to edit; missing for a new quota */
 export function QuotaDialog({ quota, onClose }: { quota?: Quota; onClose(): void }): JSX.Element {
   const [scope, setScope] = useState('user');
   const [names, setNames] = useState<Readonly<Record<string, string>>>({});

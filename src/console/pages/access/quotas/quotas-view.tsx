@@ -7,7 +7,7 @@ import { useMayChange } from '../../../server.ts';
 import { DeleteQuotaDialog, type Quota, QuotaDialog } from './quota-dialogs.tsx';
 import { describeClients, formatQuota } from './quota-names.ts';
 
-/** A dialog that is open. Without a quota, `set` adds one. */
+/** The open dialog. `set` without a quota adds a new quota. */
 interface Change {
   readonly type: 'set' | 'delete';
   readonly quota?: Quota;

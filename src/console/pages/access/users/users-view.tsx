@@ -11,7 +11,7 @@ import { DeleteUserDialog, PasswordDialog } from './user-dialogs.tsx';
 
 type User = Awaited<ReturnType<typeof api.listUsers>>['users'][number];
 
-/** A dialog that is open. Without a user, `password` adds one. */
+/** The open dialog. `password` without a user adds a new user. */
 interface Change {
   readonly type: 'password' | 'delete';
   readonly user?: string;

@@ -37,7 +37,7 @@ export function useEvents(): readonly ClusterEvent[] {
 async function run(): Promise<void> {
   const now = Date.now();
   hiddenSince = document.hidden ? (hiddenSince ?? now) : undefined;
-  // The charts next to the events report errors.
+  // Ignore errors, because the charts next to the events already report them.
   if (now - (hiddenSince ?? now) < maxHiddenMs) await readEvents().catch(() => {});
   setTimeout(run, intervalMs);
 }

@@ -33,7 +33,7 @@ export function ResetDialog({ group, topic = '', onClose }: ResetDialogProps): J
     },
     [key],
   );
-  // Until the next response, the data belong to the previous form.
+  // Ignore the plan for the previous form values, which stays in `data` until the next response.
   const plan = request !== undefined && error === undefined && data?.key === key ? data.offsets : undefined;
   const submit = async () => {
     // Apply the offsets in the preview, because the end of a partition may have moved.

@@ -25,7 +25,7 @@ export function DeleteDialog({ version: { subject, version }, versions, onDelete
   const [wantsPermanent, setPermanent] = useState(false);
   const [typed, setTyped] = useState('');
   const isWhole = scope === 'subject';
-  // A refresh of the page must not turn a soft delete into a permanent one.
+  // Keep the initial versions, so that a refresh of the page cannot turn a soft delete into a permanent one.
   const [{ active, all }] = useState(versions);
   const affected = isWhole ? active : active.filter((each) => each === version);
   const isSoftDeleted = affected.length === 0;

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { hasStatus, registry, type SchemaContent } from '../../../registry.ts';
 import { findPosition, type Position, parseIncompatibility } from './messages.ts';
 
-/** The opinion of the registry about a schema. With `failed`, it is unknown, and the registry decides when the schema is registered. */
+/** The result of the registry's check of a schema. With `failed`, the result is unknown, and the registry decides at registration. */
 export type Check =
   | { readonly kind: 'new' }
   | { readonly kind: 'compatible'; readonly level: string | undefined }

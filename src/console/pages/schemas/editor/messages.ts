@@ -1,4 +1,4 @@
-/** Finds the parts of the registry's messages. Confluent's API has only text for them, and other registries use other words. */
+/** Parses the registry's messages. Confluent's API returns them only as text, and other registries word them differently. */
 
 /** Both count from 1. */
 export interface Position {
@@ -26,7 +26,7 @@ export interface Incompatibility {
 
 const format = /^(?:Field (?<field>.+?): )?(?<problem>.+) Fix: (?<fix>.+) \((?<rule>\w+), compared with version (?<version>\d+)\)$/s;
 
-/** The message of another registry becomes the problem, unchanged. */
+/** Parses an incompatibility message. A message in another registry's format becomes `problem` unchanged. */
 export function parseIncompatibility(message: string): Incompatibility {
   return { problem: message, ...format.exec(message)?.groups };
 }

@@ -16,7 +16,7 @@ message Order {
   string item = 1;
   int32 count = 2;
 }`,
-  // A closed object can get optional properties later. An open one cannot.
+  // The template is a closed object, because only a closed object can get optional properties later.
   JSON: `{
   "type": "object",
   "properties": {

@@ -12,7 +12,7 @@ export interface CopyOptions {
   readonly signal: AbortSignal;
 }
 
-/** Reads the records that exist at the start, and writes them to another topic. After an error, the returned writer continues. */
+/** Copies the records that exist at the start to another topic. After an error, the returned writer can resume. */
 export function copyRecords(options: CopyOptions): RecordWriter {
   return new RecordWriter(recordsOf(options));
 }

@@ -7,7 +7,7 @@ test.each([
   [3, 6],
   [4, 6],
   [6, 6],
-])('from %i to %i partitions, the share of moved keys is that of all hashes', (before, after) => {
+])('from %i to %i partitions, the computed share of moved keys matches a count over all hashes', (before, after) => {
   const hashes = Array.from({ length: before * after }, (_, hash) => hash);
 
   const moved = hashes.filter((hash) => hash % before !== hash % after).length;

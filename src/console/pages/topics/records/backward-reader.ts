@@ -12,8 +12,8 @@ const firstWindowMs = 60_000;
 const maxWindowMs = 10 * 365 * 86_400_000;
 
 /**
- * Reads the newest matching records first. The API reads only forwards, so this reads windows of time, from the newest to the oldest. They
- * grow until they contain matching records. Each one ends exactly where the previous one has started, so that no record is lost or
+ * Reads the newest matching records first. The API reads only forwards, so this reads time windows, from the newest to the oldest. The
+ * windows grow until they contain matching records. Each window ends exactly where the previous one started, so that no record is lost or
  * repeated.
  */
 export class BackwardReader implements RecordSource {
@@ -74,7 +74,7 @@ export class BackwardReader implements RecordSource {
     return false;
   }
 
-  /** Estimates a window with a few hundred matching records, after one with too many of them. */
+  /** After a window had too many matches, estimates a smaller window with a few hundred. */
   #shrinkWindow(end: number): void {
     const times = this.#window.records.map(({ timestamp }) => Number(timestamp));
     const newest = Math.max(...times);
@@ -101,7 +101,7 @@ export class BackwardReader implements RecordSource {
     return false;
   }
 
-  /** Reads the records from a start to the previous window. @returns the number of matching records */
+  /** Reads the records from `range.from` up to the start of the previous window. @returns the number of matching records */
   async #readWindow(range: { from: string; limit?: number }, signal: AbortSignal, onChange: () => void): Promise<number> {
     const window = new RecordBuffer();
     this.#window = window;

@@ -3,7 +3,7 @@ import { excerptOf } from './excerpt.ts';
 
 const text = `{"note":"${'a'.repeat(100)} needle","customer":{"name":"Zoë"}}`;
 
-test('an excerpt starts at the beginning if the match is in sight, or if there is none', () => {
+test('an excerpt starts at the beginning of the text if the match is visible from there, or if there is no match', () => {
   expect(excerptOf(text, true, /note/g, 64)).toMatch(/^\{"note":"a{71}…$/);
   expect(excerptOf(text, true, /other/g, 64)).toMatch(/^\{"note"/);
 });

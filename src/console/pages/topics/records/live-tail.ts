@@ -8,8 +8,8 @@ import { inSlices } from './time-slices.ts';
 const rateMs = 2_000;
 
 /**
- * Reads the new records of a topic and skips none. If the page is slower than the producers, the broker waits for it, and the page falls
- * behind. Browsers allow only six connections to a broker, so the tail has none while its tab is hidden, and continues afterwards.
+ * Reads the new records of a topic and skips none. If the page is slower than the producers, the broker waits, and the page falls behind.
+ * The tail disconnects while its tab is hidden and resumes afterwards, because browsers allow only six connections to a broker.
  */
 export class LiveTail {
   readonly buffer = new RecordBuffer();
@@ -17,7 +17,7 @@ export class LiveTail {
   received = 0;
   /** Number of records that the topic has deleted before they could be read. */
   deleted = 0;
-  /** How old the last record was when it arrived, compared with the fastest one. */
+  /** Age of the last record at its arrival, minus the lowest such age of any record. */
   delayMs = 0;
   error: Error | undefined;
   #transactions = new OpenTransactions();
@@ -83,7 +83,7 @@ export class LiveTail {
   skipToEnd(): void {
     this.stop();
     this.#cursor = undefined;
-    // The skipped records may contain markers.
+    // Forget the open transactions, because the skipped records may contain their markers.
     this.#transactions = new OpenTransactions();
     this.delayMs = 0;
     this.resume();
@@ -136,7 +136,10 @@ export class LiveTail {
   }
 }
 
-/** Updates the records of a live tail when their transaction ends. They share one `transaction`, so this keeps no records. */
+/**
+ * Updates the records of a live tail when their transaction ends. The records of a transaction share one `transaction` object, so this
+ * class stores no records.
+ */
 class OpenTransactions {
   readonly #open = new Map<string, NonNullable<KafkaRecord['transaction']>>();
 

@@ -16,13 +16,13 @@ const tailRows = 60;
 /** A key or value as the list shows it. */
 export interface Preview {
   readonly text: string;
-  /** A long text only starts like JSON, and may be invalid. */
+  /** For a long text, only its start is checked, so the JSON may be invalid. */
   readonly isJson: boolean;
 }
 
 type PendingPreview = Preview | undefined | Promise<Preview>;
 
-/** Rows come and go while the user scrolls, and each must ask the server only once. */
+/** Cache of previews, so that each row asks the server only once, although scrolling recreates the rows. */
 const caches = new WeakMap<Decoder, WeakMap<KafkaRecord, PendingPreview>>();
 
 /** Decodes a key or value for the list. Undefined for null, and a promise while the server decodes it. */
@@ -51,7 +51,7 @@ export function previewOf(record: KafkaRecord, decoder: Decoder): PendingPreview
   return cache.get(record);
 }
 
-/** Some records that stand for a list: its first ones, or the last ones of a live tail. Large records make the sample shorter. */
+/** Returns a sample of a list: its first records, or the last records of a live tail. Large records make the sample shorter. */
 export function sampleOf(records: readonly KafkaRecord[], count: number): KafkaRecord[] {
   const sample = readQuery(currentLocation().query).from === 'live' ? records.slice(-count).reverse() : records.slice(0, count);
   let bytes = 0;

@@ -57,7 +57,7 @@ function readPage({ topic, partition, offset }: { topic: string; partition: numb
   return api.readRecordsPage({ topic, partition, offset: String(offset), limit: 1, value: 'text', ...isolationOfList() });
 }
 
-/** The panel shows the same records as the list beside it. */
+/** Returns the isolation level of the record list, so that the panel beside it shows the same records. */
 function isolationOfList(): { isolation?: 'read_uncommitted' } {
   return showsUncommitted(readQuery(currentLocation().query)) ? { isolation: 'read_uncommitted' } : {};
 }

@@ -13,7 +13,7 @@ export class RecordBuffer {
   readonly records: KafkaRecord[] = [];
   /** How many records were removed. */
   removed = 0;
-  /** True to remove nothing. The owner must then stop when the buffer {@link isFull}. */
+  /** True to disable trimming. The owner must then stop adding records when the buffer {@link isFull}. */
   isHeld = false;
   #bytes = 0;
 
@@ -23,7 +23,7 @@ export class RecordBuffer {
     if (!this.isHeld && (this.records.length > maxShownRecords * tolerance || this.#bytes > maxShownBytes * tolerance)) this.trim();
   }
 
-  /** Whether the buffer has twice as many records as it keeps otherwise. */
+  /** Whether the buffer holds twice its normal limit of records. */
   get isFull(): boolean {
     return this.records.length >= 2 * maxShownRecords || this.#bytes >= 2 * maxShownBytes;
   }

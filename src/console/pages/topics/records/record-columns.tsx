@@ -37,9 +37,9 @@ interface ColumnOptions {
 }
 
 /**
- * The columns of a list of records, each as wide as its content. The value gets the rest. Columns without content are left out, and a
- * narrow table also loses the less important ones.
- * @returns also the lines of text in a row. All rows have the same height, because the table renders only those in view.
+ * The columns of a list of records, each as wide as its content. The value column gets the remaining width. Empty columns are omitted, and
+ * a narrow table also omits the less important ones.
+ * @returns also the number of text lines in a row. All rows have the same height, because the table renders only those in view.
  */
 export function useRecordColumns(options: ColumnOptions): { columns: Column[]; lines: number } {
   const { records, keys, values, width, isWrapped, select, renderOffset } = options;
@@ -128,14 +128,14 @@ export function useRecordColumns(options: ColumnOptions): { columns: Column[]; l
   return { columns: [...shown, value, ...(hasHeaders ? [headers] : [])], lines };
 }
 
-/** The first record of a growing list that has a property. */
+/** Returns the first record of a growing list for which `has` is true. */
 function useFirst(records: readonly KafkaRecord[], has: (record: KafkaRecord) => boolean): KafkaRecord | undefined {
   const found = useRef<KafkaRecord>(undefined);
   found.current ??= records.find(has);
   return found.current;
 }
 
-/** The previews that are decoded. The component renders again when the others are. */
+/** Returns the previews that are already decoded. The component renders again when the others are ready. */
 function usePreviews(records: readonly KafkaRecord[], decoder: Decoder): Preview[] {
   const [, render] = useState(0);
   const previews = records.flatMap((record) => previewOf(record, decoder) ?? []);
@@ -190,7 +190,7 @@ function FieldContent({ record, decoder, matches, path }: CellProps & { path: st
   );
 }
 
-/** Finding a field in a large value takes some milliseconds, and the table renders with each step of scrolling. */
+/** Cache of field texts. Finding a field in a large value takes some milliseconds, and the table renders at each scroll step. */
 const fieldCaches = new WeakMap<Preview, Map<string, { text: string; isJson: boolean }>>();
 
 /** The values at a path, for a cell. Strings have no quotes. */

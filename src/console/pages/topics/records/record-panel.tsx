@@ -221,7 +221,7 @@ function HistoryLink({ record: { topic, partition, key, headers } }: { record: S
   const formats = [...useLocation().query].filter(([name]) => name === 'format' || name === 'keyFormat');
   if (!key?.length) return null;
   const text = readableText(key);
-  // The filter `key` would see the decoded JSON of a key with a schema.
+  // Use `keyBase64` for a key with a schema, because the filter `key` would compare its decoded JSON.
   const isPlain = text !== undefined && !/\p{Cc}/u.test(text) && !headers.some(([name]) => name === '__key_schema_id');
   const query = new URLSearchParams([isPlain ? ['key', text] : ['keyBase64', toBase64(key)], ['partition', String(partition)], ...formats]);
   return <Link to={`${pathOf('topics', topic, 'history')}?${query}`}>History of this key</Link>;

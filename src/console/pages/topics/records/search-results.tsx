@@ -16,7 +16,7 @@ export interface ListProps extends Pick<RecordTableProps, 'keys' | 'values' | 'c
 }
 
 export interface SearchResultsProps extends ListProps {
-  /** The search starts again when it changes. */
+  /** A change of this number restarts the search. */
   readonly version: number;
 }
 

@@ -24,7 +24,7 @@ interface TaskHistory {
   readonly copies: { readonly process: Process; readonly offset: bigint }[];
 }
 
-/** Further copies of a task are ignored, so that each step stays short. */
+/** Maximum number of state copies to consider per task, so that each step stays short. */
 const maxCopies = 8;
 
 /**
@@ -74,7 +74,7 @@ export function* assignTasks(
   for (const task of stateful) {
     const { active, standby, copies } = histories.get(task.name)!;
     for (let copy = 0; copy < standbyReplicas; copy++) {
-      // A member that was active still has the state of the task, so it is the best standby.
+      // Prefer the member on which the task was active, because that member still has the task's state.
       const candidates = [...active, ...standby, ...copies.map(({ process }) => process.leastLoadedThread)];
       const thread = candidates.find((each) => quota.allows(each) && !each.process.has(task.name));
       if (thread === undefined) missing.push(task);

@@ -20,7 +20,7 @@ export interface Holders<Owner> {
 const spreadLimits = ['rounded down', 'rounded up', 'none'] as const;
 type SpreadLimit = (typeof spreadLimits)[number];
 
-/** Keeps the search for swaps linear, whatever members report. */
+/** Search budget per task. It keeps the search for swaps linear, whatever state the members report. */
 const searchStepsPerTask = 50;
 const roundingError = 1e-9;
 
@@ -82,7 +82,7 @@ class Shares<Owner> {
   }
 }
 
-/** A step in a chain of swaps. Without a task, the owner passes its part of the remainder to `from`. */
+/** A step in a chain of swaps. If `task` is missing, no task moves: `from` takes over the owner's right to a rounded-up share. */
 interface Swap<Owner> {
   readonly from?: Owner;
   readonly task?: Task;
@@ -94,7 +94,7 @@ class Distribution<Owner> {
   readonly #holdersOf: (task: Task) => Holders<Owner>;
   readonly #total: Shares<Owner>;
   readonly #sharesOf: (task: Task) => Shares<Owner>;
-  /** Full owners from which no chain of swaps leads to one with room. */
+  /** Full owners from which no chain of swaps leads to an owner with room. */
   readonly #deadEnds = new Set<Owner>();
   #searchSteps: number;
 
@@ -121,7 +121,10 @@ class Distribution<Owner> {
     return left;
   }
 
-  /** Gives a task to a holder, which may pass another task on to a holder of that one. @returns false if no such chain exists */
+  /**
+   * Gives a task to one of its holders. A full holder makes room by passing another task to one of that task's holders, and so on. @returns
+   * false if no such chain exists
+   */
   *swapIn(task: Task): Steps<boolean> {
     const swaps = new Map<Owner, Swap<Owner>>();
     const reach = (owners: readonly Owner[], swap: Swap<Owner>): boolean => {
@@ -167,7 +170,7 @@ class Distribution<Owner> {
     return tasks.slice(next);
   }
 
-  /** Lets owners give up other tasks instead, where that spreads the subtopologies better. No additional task moves. */
+  /** Swaps a task that moves for one that stays, if that spreads the subtopologies better. The number of moved tasks does not grow. */
   *spreadMoves(): Steps<void> {
     for (const [to, tasks] of this.tasksByOwner)
       for (const task of tasks) {

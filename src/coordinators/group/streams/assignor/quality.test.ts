@@ -71,7 +71,7 @@ test('equal processes get equal shares of each subtopology, also if one of them 
   );
 });
 
-test('when any processes join one by one, each subtopology stays within two tasks of their shares', () => {
+test('when processes join one by one, each process stays within two tasks of its share of each subtopology', () => {
   fc.assert(
     fc.property(groups, topologies, (group, topology) => {
       let members: Members = [];
@@ -120,7 +120,7 @@ test('a process that restarts gets only tasks that it has on its disk', () => {
   );
 });
 
-test('the most recent copy of the state becomes active, and the next one its standby replica', () => {
+test('the process with the most recent state gets the active task, and the next most recent gets the standby', () => {
   const started = [10n, 20n, 30n].flatMap((offset, process) => startProcess(process, 1, ['0_0', '0_7', 'unknown_0'], offset));
 
   const members = rebalance(started, toTopology([1]), 1);

@@ -14,7 +14,7 @@ function countsOf(subtopologies: Subtopology[], topics: Record<string, number>) 
   return Object.fromEntries(configure(subtopologies, topics).topicsToCreate.map(({ name, numPartitions }) => [name, numPartitions]));
 }
 
-test('a changelog topic has one partition for each task, and a repartition topic as many as the largest topic before it', () => {
+test('a changelog topic has one partition per task, and a repartition topic has as many as its largest upstream topic', () => {
   const subtopologies = [
     createSubtopology('0', { sources: ['small', 'large'], sinks: ['r1'] }),
     createSubtopology('1', { repartitioned: ['r1'], changelogs: ['store'], sinks: ['r2'] }),
@@ -34,7 +34,7 @@ test('the order of the subtopologies does not matter', () => {
   expect(countsOf(subtopologies, { small: 2, large: 6 })).toEqual({ r1: 6, r2: 6, last: 6 });
 });
 
-test('the number of partitions that the application sets for a repartition topic also applies to the topics after it', () => {
+test('a partition count that the application sets for a repartition topic also applies to downstream topics', () => {
   const subtopologies = [
     createSubtopology('0', { sources: ['large'], sinks: ['r1'] }),
     createSubtopology('1', { repartitioned: [['r1', 3]], sinks: ['r2'] }),
@@ -134,7 +134,7 @@ test('the topology is ready when all topics exist', () => {
   ]);
 });
 
-test('the time for a topology grows linearly, even if its subtopologies are in reverse order', () => {
+test('the time to configure a topology grows linearly, even if its subtopologies are in reverse order', () => {
   const chain = Array.from({ length: 1000 }, (_, i) => createSubtopology(String(i), { repartitioned: [`r${i}`], sinks: [`r${i + 1}`] }));
   const subtopologies = [...chain.toReversed(), createSubtopology('first', { sources: ['in'], sinks: ['r0'] })];
   const topics = createTopics({ in: 2 });

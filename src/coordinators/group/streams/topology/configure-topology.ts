@@ -16,7 +16,7 @@ export interface TaskGroup {
   readonly isStateful: boolean;
 }
 
-/** A topology with the existing topics of the cluster. */
+/** The result of comparing a topology with the existing topics of the cluster. */
 export interface ConfiguredTopology {
   /** Why the group cannot assign tasks yet. Undefined if the topology is ready. */
   readonly problem: MemberStatus | undefined;
@@ -66,7 +66,7 @@ function checkSourceTopics(subtopologies: readonly Subtopology[], existing: Coun
   if (missing.length > 0) throw new TopicProblem('missingSourceTopics', `Source topics are missing: ${summarizeTopics(missing)}`);
 }
 
-/** Too many tasks are a status and not an error, because a running group can reach the limit when its topics get more partitions. */
+/** Reports too many tasks as a status, not as an error. A running group can reach the limit when its topics get more partitions. */
 function checkTaskCount(taskGroups: readonly TaskGroup[]): void {
   const count = taskGroups.reduce((sum, { tasks }) => sum + tasks, 0);
   if (count <= maxTasks) return;

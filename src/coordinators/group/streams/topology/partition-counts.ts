@@ -34,7 +34,7 @@ export function countTasks(
 }
 
 /**
- * A repartition topic gets the number of partitions that the application sets, or as many as the largest topic from which its records come.
+ * Decides the partition count of each repartition topic: the count that the application sets, or else that of the largest upstream topic.
  * The search starts at the largest source topics, so it visits each subtopology only once, even if there are cycles.
  */
 function countRepartitionTopics(subtopologies: readonly Subtopology[], existing: CountPartitions): Map<string, number> {

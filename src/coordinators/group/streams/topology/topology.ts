@@ -14,7 +14,7 @@ export type InternalTopic = Subtopology['repartitionSourceTopics'][number];
 const maxSubtopologies = 1000;
 /** Maximum number of topics in all subtopologies together. A topic counts each time it is used. */
 const maxTopics = 10_000;
-/** The name of each task repeats the id of its subtopology. Kafka Streams uses numbers as ids. */
+/** Subtopology ids are limited in length, because the name of each task repeats the id. Kafka Streams uses numbers as ids. */
 const maxSubtopologyIdLength = maxBytesOfKind.topicName;
 /** Maximum number of active tasks. It depends on the partitions of the source topics, so it is checked whenever they change. */
 export const maxTasks = 20_000;

@@ -31,7 +31,7 @@ function escapePattern(text: string): string {
   return text.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 }
 
-/** Finds a text also within a JSON string, and after the viewer has added a space to each name. */
+/** Returns a pattern that also finds the text inside a JSON string, and with the space that the viewer adds after each property name. */
 function sourceOfText(text: string): string {
   return `(?:${escapePattern(text).replaceAll(/(":|,) ?/g, '$1 ?')}|${escapePattern(JSON.stringify(text).slice(1, -1))})`;
 }

@@ -42,7 +42,7 @@ function History({ topic, query }: { topic: string; query: RecordQuery }): JSX.E
   }, [search]);
   const [count, setCount] = useState(pageVersions);
   const { status, error, source } = search;
-  // During a search, the list has gaps. Neighbors in it would not be consecutive versions.
+  // Update the list only between reads. During a search it has gaps, so neighbors would not be consecutive versions.
   const loaded = useRef<readonly KafkaRecord[]>([]);
   if (status === 'hasMore' || status === 'complete') loaded.current = inLogOrder(source.records);
   const versions = loaded.current;
@@ -85,7 +85,10 @@ function History({ topic, query }: { topic: string; query: RecordQuery }): JSX.E
   );
 }
 
-/** Sorts the records of one partition by offset, because producers choose the timestamps. Those of several partitions stay sorted by time. */
+/**
+ * Sorts the records by offset if they come from one partition, because producers choose the timestamps. Records from several partitions
+ * stay sorted by time.
+ */
 function inLogOrder(records: readonly KafkaRecord[]): readonly KafkaRecord[] {
   const byPartition = Map.groupBy(records, ({ partition }) => partition);
   for (const each of byPartition.values()) each.sort((a, b) => Number(BigInt(a.offset) - BigInt(b.offset)));

@@ -76,7 +76,10 @@ export class LatestReader implements RecordSource {
     return ranges;
   }
 
-  /** Undefined for all partitions. A key needs only one. The broker finds it, and tries the partition of the default partitioner first. */
+  /**
+   * Selects the partitions to read; undefined for all. A search for a key needs only one partition. The broker finds it, and tries the
+   * default partitioner's choice first.
+   */
   async #selectPartitions(signal: AbortSignal): Promise<number[] | undefined> {
     const { partition, key, keyBase64 } = this.#query;
     if (partition !== '') return partition.split(',').map(Number);
@@ -118,7 +121,7 @@ export class LatestReader implements RecordSource {
     for (const id of latest.keys()) this.#seen.add(id);
     this.#freeBytes = freeBytes;
     this.isFull = isFull;
-    // A search for one key has finished with the partition when it has found the key.
+    // A search for one key is done with this partition once it has found the key.
     const end = latest.size > 0 && (this.#query.key !== '' || this.#query.keyBase64 !== '') ? range.start : from;
     this.progress = { ...this.progress, scanned: this.progress.scanned + Number(range.end - end) };
     range.end = end;

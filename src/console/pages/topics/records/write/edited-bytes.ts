@@ -12,7 +12,7 @@ export interface EditedBytes {
   readonly bytes?: Uint8Array;
 }
 
-/** Text fields change these characters, so they are only safe to edit in the form of digits. */
+/** Characters that text fields alter. Bytes that contain them are only safe to edit as hex. */
 const changedByTextFields = /\r/;
 
 /** Chooses the format in which bytes can be edited without changing the rest of them. */
@@ -23,7 +23,7 @@ export function editBytes(bytes: Uint8Array | null): EditedBytes {
   return { format: isJsonStructure(text) ? 'json' : 'text', text, bytes };
 }
 
-/** Shows the same content in another format if it has that format. */
+/** Converts the edited content to another format, if that format can represent it. */
 export function changeFormat(edited: EditedBytes, format: EditFormat): EditedBytes {
   const isText = (each: EditFormat) => each === 'json' || each === 'text';
   if (isText(edited.format) && isText(format)) return { ...edited, format };

@@ -15,7 +15,7 @@ export async function postRecords(
   const response = await fetchAsUser(`${baseUrl}/v1${pathOf('topics', topic, 'records')}?${new URLSearchParams(query)}`, {
     method: 'POST',
     headers: { 'content-type': 'application/json', ...headers },
-    // An error for a single record does not mention an index.
+    // Send a single record without an array, so that its error does not mention an index.
     body: records.length === 1 ? records[0]! : `[${records.join(',')}]`,
   });
   const result = await response.json();

@@ -40,7 +40,7 @@ export function draftOf({ key, value, headers }: ShownRecord, topic: string, dec
   };
 }
 
-/** Errors by field. The names of headers are their position. */
+/** Errors by field. A header's field name is its position. */
 export type DraftErrors = Readonly<Partial<Record<string, string>>>;
 
 export function findErrors(draft: RecordDraft): DraftErrors {

@@ -107,7 +107,7 @@ function toJsonWithSchema({ topic: _, value, ...others }: NewRecord): string {
   return `{"value":${decodeUtf8(value!)},${json.slice(1)}`;
 }
 
-/** Creates an idempotency key. Does not use `crypto.randomUUID`, which pages over plain HTTP from another machine lack. */
+/** Creates an idempotency key. Avoids `crypto.randomUUID`, which is missing on pages loaded over plain HTTP from another machine. */
 function randomKey(): string {
   return toHex(crypto.getRandomValues(new Uint8Array(16)), '');
 }
