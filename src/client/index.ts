@@ -29,6 +29,7 @@ export { describeBrokers } from './admin/brokers.ts';
 export { addPartitions, createTopic, deleteRecordsBefore, deleteTopic } from './admin/change-topics.ts';
 export { type ClusterStatus, type NodeStatus, type RunningMove, readClusterStatus } from './admin/cluster-status.ts';
 export { sendToController } from './admin/controller.ts';
+export { describeSettings } from './admin/describe-settings.ts';
 export { type DescribedPartition, type DescribedTopic, describeTopics, listTopicNames } from './admin/describe-topics.ts';
 export { alterGoals, type GoalPlan, type GoalProgress, type GoalRequest, readGoalProgress } from './admin/goals.ts';
 export {
@@ -49,14 +50,7 @@ export {
 } from './admin/log-dirs.ts';
 export { hasReplicaOutsideIsr, readMoves } from './admin/moves.ts';
 export { type Quorum, readQuorum } from './admin/quorum.ts';
-export {
-  alterSettings,
-  describeSettings,
-  readTopicSettings,
-  type Setting,
-  type SettingsOwner,
-  settingsOwnerCodes,
-} from './admin/settings.ts';
+export { alterSettings, readTopicSettings, type Setting, type SettingsOwner, settingsOwnerCodes } from './admin/settings.ts';
 export { countRecords, readPartitionTotals, sumTotals, type TopicTotals } from './admin/topic-totals.ts';
 export { ByteParts } from './byte-parts.ts';
 export { CachingCluster } from './caching-cluster.ts';

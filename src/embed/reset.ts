@@ -1,8 +1,8 @@
 import { alterGoals, alterSettings } from '#client';
 import type { Description } from '#init';
-import { configOperationCodes, configResourceCodes, isInternalTopic, isManagedByRegistry, managedByRegistry, readGoals } from '#metadata';
+import { configResourceCodes, isInternalTopic, isManagedByRegistry, managedByRegistry, readGoals } from '#metadata';
 import { findCoordinator } from '#protocol/apis/find-coordinator.ts';
-import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
+import { configOperationCodes, incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
 import { listGroups } from '#protocol/apis/list-groups.ts';
 import { listTransactions } from '#protocol/apis/list-transactions.ts';
 import { applySetUp, untilSameMetadata } from './apply-set-up.ts';

@@ -117,7 +117,6 @@ export {
   areAllDirectoriesCordoned,
   type BrokerImage,
   brokerLoggerCode,
-  configOperationCodes,
   configResourceCodes,
   type EndpointImage,
   emptyImage,

@@ -1,8 +1,8 @@
-import { brokerLoggerCode, configOperationCodes } from '#metadata';
+import { brokerLoggerCode } from '#metadata';
 import { type Logger, type LogLevel, LogLevels, levelsOf, logLevels } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import type { AlterConfigsResponseInput } from '#protocol/apis/alter-configs.ts';
-import type { IncrementalAlterConfigsRequest } from '#protocol/apis/incremental-alter-configs.ts';
+import { configOperationCodes, type IncrementalAlterConfigsRequest } from '#protocol/apis/incremental-alter-configs.ts';
 import type { AdminDependencies } from '../services.ts';
 
 type RequestedResource = IncrementalAlterConfigsRequest['resources'][number];

@@ -1,5 +1,6 @@
-import { type AclImage, configOperationCodes, type EffectiveConfigs, type MetadataImage } from '#metadata';
+import type { AclImage, EffectiveConfigs, MetadataImage } from '#metadata';
 import { type AclOperation, KafkaError, type Resource } from '#protocol';
+import { configOperationCodes } from '#protocol/apis/incremental-alter-configs.ts';
 import type { Authorizer } from '#security';
 import type { Context } from '../requests/handler.ts';
 import { mayCreateTopic } from '../topics/topic-creator.ts';

@@ -3,16 +3,9 @@
  * the cluster records which were applied. If a recorded user or ACL is missing, someone has removed it, and it is not created again.
  */
 import { createHash } from 'node:crypto';
-import {
-  configOperationCodes,
-  type InitConfigName,
-  type MetadataImage,
-  minScramIterations,
-  readConfig,
-  type ScramMechanism,
-} from '#metadata';
+import { type InitConfigName, type MetadataImage, minScramIterations, readConfig, type ScramMechanism } from '#metadata';
 import type { Random } from '#platform';
-import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
+import { configOperationCodes, incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
 import { type Acl, aclKey, hasOtherPassword } from '#security';
 import { sendToController } from '../admin/controller.ts';
 import { createRequestError } from '../admin/request-error.ts';

@@ -1,7 +1,7 @@
 import { formatAddress } from '#platform';
 import { type Cluster, ClusterWithTimeouts, ifAvailable } from '../cluster.ts';
 import { describeBrokers } from './brokers.ts';
-import { describeSettings } from './settings.ts';
+import { describeSettings } from './describe-settings.ts';
 
 const timeoutMs = 3_000;
 

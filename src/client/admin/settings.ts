@@ -1,8 +1,11 @@
-import { configOperationCodes, schemaConfigs } from '#metadata';
 import { chunksOf } from '#notation';
 import { KafkaError, type RequestInput } from '#protocol';
 import { type DescribeConfigsResponse, describeConfigs } from '#protocol/apis/describe-configs.ts';
-import { type IncrementalAlterConfigsResponse, incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
+import {
+  configOperationCodes,
+  type IncrementalAlterConfigsResponse,
+  incrementalAlterConfigs,
+} from '#protocol/apis/incremental-alter-configs.ts';
 import type { Cluster } from '../cluster.ts';
 import { sendToController } from './controller.ts';
 import { createRequestError } from './request-error.ts';
@@ -48,10 +51,10 @@ export interface Setting {
 }
 
 /**
- * Requests all settings of a topic, broker or group, sorted by name.
+ * Requests the settings that a broker reports for a topic, broker or group.
  * @throws KafkaError UNKNOWN_TOPIC_OR_PARTITION; BROKER_NOT_AVAILABLE; NetworkError
  */
-export async function describeSettings(cluster: Cluster, owner: SettingsOwner): Promise<Setting[]> {
+export async function requestSettings(cluster: Cluster, owner: SettingsOwner): Promise<Setting[]> {
   const resource = { resourceType: settingsOwnerCodes[owner.kind], resourceName: owner.name, configurationKeys: null };
   const { results } = await cluster.send(recipientOf(owner) ?? 'anyone', describeConfigs, {
     resources: [resource],
@@ -60,8 +63,7 @@ export async function describeSettings(cluster: Cluster, owner: SettingsOwner): 
   });
   const { errorCode, errorMessage, configs } = results[0]!;
   if (errorCode !== 'NONE') throw createRequestError(formatOwner(owner), errorCode, errorMessage);
-  const settings = configs.map((config) => toSetting(config, owner));
-  return [...settings, ...unsetSchemaSettings(settings)].sort((a, b) => (a.name < b.name ? -1 : 1));
+  return configs.map((config) => toSetting(config, owner));
 }
 
 /** Requests a few settings of many topics. Omits the topics whose settings the client may not read. @throws KafkaError, NetworkError */
@@ -77,25 +79,6 @@ export async function readTopicSettings(
       if (errorCode === 'NONE') settings.set(resourceName, new Map(configs.map(({ name, value }) => [name, value])));
   }
   return settings;
-}
-
-/**
- * Returns the unset schema settings of a topic, which our brokers omit. Detects our brokers by `flush.mode`, which only their topics have.
- */
-function unsetSchemaSettings(settings: readonly Setting[]): Setting[] {
-  const names = new Set(settings.map(({ name }) => name));
-  if (!names.has('flush.mode')) return [];
-  return [...schemaConfigs.values()]
-    .filter(({ name }) => !names.has(name))
-    .map(({ name, default: value, doc }) => ({
-      name,
-      value,
-      defaultValue: value,
-      source: 'default',
-      isReadOnly: false,
-      isSensitive: false,
-      documentation: doc,
-    }));
 }
 
 function toSetting(config: DescribeConfigsResponse['results'][number]['configs'][number], { kind, name }: SettingsOwner): Setting {

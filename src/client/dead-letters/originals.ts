@@ -1,8 +1,8 @@
 import { keptPartition, originOfDeadLetter } from '#notation';
 import { BoundedMap } from '#platform';
 import { KafkaError, type LogRecord, type RecordInput } from '#protocol';
+import { describeSettings } from '../admin/describe-settings.ts';
 import { isSystemTopic } from '../admin/list-topics.ts';
-import { describeSettings } from '../admin/settings.ts';
 import type { Cluster } from '../cluster.ts';
 import { decodeBatches, type ReadBatch } from '../committed-records.ts';
 import type { KnownTopic } from '../metadata.ts';

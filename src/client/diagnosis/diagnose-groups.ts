@@ -2,7 +2,7 @@ import { chunksOf } from '#notation';
 import { IdMap } from '#platform';
 import { describeGroupHistory, type GroupHistory } from '#protocol/extensions/group-history.ts';
 import { readPartitionSizes } from '../admin/log-dirs.ts';
-import { describeSettings, readTopicSettings } from '../admin/settings.ts';
+import { readTopicSettings, requestSettings } from '../admin/settings.ts';
 import { type Cluster, ClusterWithTimeouts, ifAvailable } from '../cluster.ts';
 import { hasWaitingRecords } from '../groups/lag.ts';
 import { nameOf } from '../metadata.ts';
@@ -54,7 +54,7 @@ export async function diagnoseGroups(
 /** A share group reads open transactions unless its settings say otherwise. So by default, no transaction blocks it. */
 async function applyIsolation(cluster: Cluster, group: GroupToDiagnose): Promise<GroupToDiagnose> {
   if (group.type !== 'share' || !group.offsets.some(isBlocked)) return group;
-  const settings = await ifAvailable(() => describeSettings(cluster, { kind: 'group', name: group.groupId }));
+  const settings = await ifAvailable(() => requestSettings(cluster, { kind: 'group', name: group.groupId }));
   if (settings?.find(({ name }) => name === 'share.isolation.level')?.value !== 'read_uncommitted') return group;
   return { ...group, offsets: group.offsets.map((position) => ({ ...position, waitsForTransaction: false })) };
 }

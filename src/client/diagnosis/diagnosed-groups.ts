@@ -1,8 +1,9 @@
 import type { Cluster } from '../cluster.ts';
-import type { GroupState } from '../groups/list-groups.ts';
+import { countGroupMembers, type GroupState } from '../groups/list-groups.ts';
 import { committedOffsetsOfGroups } from '../groups/offsets-of-groups.ts';
 import { describeGroupWithLag, type GroupLag, type GroupOverview, positionsByGroup, sumOfLags } from '../groups/overview.ts';
 import { type Diagnosis, diagnoseGroups } from './diagnose-groups.ts';
+import type { LagCause } from './facts.ts';
 
 /** Describes a group like {@link describeGroupWithLag}, and says why it is behind. */
 export async function diagnoseGroup(
@@ -38,4 +39,29 @@ export async function diagnoseListedGroups(
       return [groupId, { ...sumOfLags(offsets), ...diagnosis, topics: [...topics].sort() }];
     }),
   );
+}
+
+export interface GroupBehind {
+  readonly groupId: string;
+  /** Problems first. A group with only notes, such as one that catches up, needs no action. */
+  readonly causes: readonly LagCause[];
+}
+
+/**
+ * Finds the groups that are behind. The group with the most lag comes first, then the others by urgency.
+ * @returns also the number of groups whose coordinator did not respond
+ */
+export async function findGroupsBehind(
+  cluster: Cluster,
+  groups: readonly GroupState[],
+): Promise<{ behind: GroupBehind[]; unanswered: number }> {
+  const diagnosed = await diagnoseListedGroups(cluster, groups, await countGroupMembers(cluster, groups));
+  const behind = [...diagnosed]
+    .filter(([, { isBehind }]) => isBehind)
+    .sort(([, a], [, b]) => Number((b.lag ?? 0n) - (a.lag ?? 0n)))
+    .map(([groupId, { causes }]) => ({ groupId, causes }));
+  // Rank groups without members lower, because they are often just unused.
+  const isMinor = ({ causes }: GroupBehind) => Number(causes[0]!.cause === 'no-members' || causes[0]!.level === 'note');
+  const sorted = [...behind.slice(0, 1), ...behind.slice(1).sort((a, b) => isMinor(a) - isMinor(b))];
+  return { behind: sorted, unanswered: groups.length - diagnosed.size };
 }

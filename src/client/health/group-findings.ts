@@ -1,10 +1,10 @@
 import { pluralize } from '#notation';
 import { escapeControlCharacters } from '#platform';
 import { type Cluster, ClusterWithTimeouts } from '../cluster.ts';
+import { findGroupsBehind } from '../diagnosis/diagnosed-groups.ts';
 import type { LagCause } from '../diagnosis/facts.ts';
 import { listReachableGroups } from '../groups/list-groups.ts';
 import { type Finding, notChecked } from './finding.ts';
-import { findGroupsBehind } from './group-problems.ts';
 
 const maxListedGroups = 10;
 const requestTimeoutMs = 3_000;

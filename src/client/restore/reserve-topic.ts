@@ -1,7 +1,8 @@
 import { restoreInProgress } from '#metadata';
 import { KafkaError } from '#protocol';
 import { addPartitions, createTopic } from '../admin/change-topics.ts';
-import { alterSettings, describeSettings, readTopicSettings } from '../admin/settings.ts';
+import { describeSettings } from '../admin/describe-settings.ts';
+import { alterSettings, readTopicSettings } from '../admin/settings.ts';
 import type { Cluster } from '../cluster.ts';
 import { lookUpTopic } from '../leaders.ts';
 import { findOffsetsOrThrow, latestTimestamp } from '../list-offsets.ts';

@@ -3,6 +3,7 @@ import type { Steps } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import { type AlterConfigsRequest, type AlterConfigsResponseInput, alterConfigs as api } from '#protocol/apis/alter-configs.ts';
 import {
+  configOperationCodes,
   type IncrementalAlterConfigsRequest,
   incrementalAlterConfigs as incrementalApi,
 } from '#protocol/apis/incremental-alter-configs.ts';
@@ -15,14 +16,7 @@ import { escapeUserInput } from '../configs/parse.ts';
 import { checkRegistryTopicConfigs, managedByRegistry } from '../configs/registry-topic.ts';
 import { checkTieringConfigs, tieringWarnings } from '../configs/tiering-rules.ts';
 import { checkChangedConfigs, findConfigDefinition, splitListValue } from '../configs/validate.ts';
-import {
-  brokerLoggerCode,
-  type ConfigResource,
-  configOperationCodes,
-  configResourceCodes,
-  replicationFactorOf,
-  toConfigResource,
-} from '../image/image.ts';
+import { brokerLoggerCode, type ConfigResource, configResourceCodes, replicationFactorOf, toConfigResource } from '../image/image.ts';
 import { explainInvalidTopicName } from '../topic-names.ts';
 import { partitionChangesOfConfigs } from './config-consequences.ts';
 import { changedConfigs, defineControllerApi, errorFields, withErrorIfSuccessful } from './controller-api.ts';

@@ -102,9 +102,6 @@ export const configResourceCodes: Readonly<Record<ConfigResource, number>> = { t
 /** Kafka's config resource type for broker loggers. Log levels are not stored in the metadata log. */
 export const brokerLoggerCode = 8;
 
-/** Kafka's codes of the operations in an IncrementalAlterConfigs request. */
-export const configOperationCodes = { set: 0, delete: 1, append: 2, subtract: 3 } as const;
-
 /** Converts the config resource type of a request. Returns undefined for an unknown code. */
 export function toConfigResource(code: number): ConfigResource | undefined {
   return (Object.keys(configResourceCodes) as ConfigResource[]).find((resource) => configResourceCodes[resource] === code);

@@ -32,5 +32,8 @@ export const incrementalAlterConfigs = defineApi({
   },
 });
 
+/** Kafka's codes of the operations in an IncrementalAlterConfigs request. */
+export const configOperationCodes = { set: 0, delete: 1, append: 2, subtract: 3 } as const;
+
 export type IncrementalAlterConfigsRequest = RequestOf<typeof incrementalAlterConfigs>;
 export type IncrementalAlterConfigsResponse = ResponseOf<typeof incrementalAlterConfigs>;

@@ -1,0 +1,31 @@
+import { schemaConfigs } from '#metadata';
+import type { Cluster } from '../cluster.ts';
+import { requestSettings, type Setting, type SettingsOwner } from './settings.ts';
+
+/**
+ * Requests all settings of a topic, broker or group, sorted by name.
+ * @throws KafkaError UNKNOWN_TOPIC_OR_PARTITION; BROKER_NOT_AVAILABLE; NetworkError
+ */
+export async function describeSettings(cluster: Cluster, owner: SettingsOwner): Promise<Setting[]> {
+  const settings = await requestSettings(cluster, owner);
+  return [...settings, ...unsetSchemaSettings(settings)].sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/**
+ * Returns the unset schema settings of a topic, which our brokers omit. Detects our brokers by `flush.mode`, which only their topics have.
+ */
+function unsetSchemaSettings(settings: readonly Setting[]): Setting[] {
+  const names = new Set(settings.map(({ name }) => name));
+  if (!names.has('flush.mode')) return [];
+  return [...schemaConfigs.values()]
+    .filter(({ name }) => !names.has(name))
+    .map(({ name, default: value, doc }) => ({
+      name,
+      value,
+      defaultValue: value,
+      source: 'default',
+      isReadOnly: false,
+      isSensitive: false,
+      documentation: doc,
+    }));
+}
