@@ -5,12 +5,12 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { finishSteps } from '#platform';
 import { buildRecordBatch, type Codec } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { deleteTopics } from '#protocol/apis/delete-topics.ts';
 import { produce } from '#protocol/apis/produce.ts';
 import { addIdPrefix, parseSchema } from '#schemas';
+import { finishSteps } from '#util';
 import { BrokerProcesses } from '../test/support/broker-processes.ts';
 import { type BenchmarkedCluster, firstAddressOf, measureStartTime, newClient, startLiteCluster } from './benchmarked-clusters.ts';
 import { restart } from './idle.ts';

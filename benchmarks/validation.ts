@@ -3,10 +3,11 @@
  * batch has 16 kB of JSON records before compression, like the batches of a producer with the default batch.size.
  */
 import { parseArgs } from 'node:util';
-import { finishSteps, NodeClock, type Steps } from '#platform';
+import { NodeClock } from '#platform';
 import { buildRecordBatch, type Codec, loadCrc32c } from '#protocol';
 import { defaultLogConfig } from '#storage';
 import { MemoryBudget } from '#transport';
+import { finishSteps, type Steps } from '#util';
 import { BatchValidator } from '../src/broker/produce/batch-validator.ts';
 import { jsonRecord } from './json-record.ts';
 

@@ -7,7 +7,7 @@ import { findLicenses, licenseFile } from './licenses.ts';
 const root = join(import.meta.dirname, '..');
 const cache = join(root, 'node_modules', '.cache');
 /** Everything that the console is built from. */
-const inputs = ['src/console', 'src/notation', 'src/http/client', 'packaging/build-console.ts', 'package-lock.json'];
+const inputs = ['src/console', 'src/text', 'src/http/client', 'packaging/build-console.ts', 'package-lock.json'];
 
 /** The pages under /docs link to these files, so their names contain no hash. */
 const filesOfDocs = ['docs.css', 'icon.svg'];

@@ -1,4 +1,5 @@
-import { type PlatformFile, Semaphore, type SimulatedNode, sleep, ThreadPool } from '#platform';
+import { type PlatformFile, type SimulatedNode, sleep, ThreadPool } from '#platform';
+import { Semaphore } from '#util';
 
 const threads = 4;
 

@@ -1,9 +1,11 @@
 /** An operator who knows nothing but the messages of the brokers and of `doctor`, and does exactly what they say. */
+
+import { describeTopics } from '#admin';
+import { executeRecoveries, planRecoveries } from '#admin/recover/index.ts';
+import { abortHangingTransaction } from '#admin/transactions/abort-transaction.ts';
+import { findHangingTransactions } from '#admin/transactions/hanging-transactions.ts';
 import { recoverCluster } from '#broker';
-import { alterSettings, type Cluster, describeTopics } from '#client';
-import { executeRecoveries, planRecoveries } from '#client/recover/index.ts';
-import { abortHangingTransaction } from '#client/transactions/abort-transaction.ts';
-import { findHangingTransactions } from '#client/transactions/hanging-transactions.ts';
+import { alterSettings, type Cluster } from '#client';
 import { NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
 import { SimulatedClient } from '../clients/simulated-client.ts';

@@ -1,7 +1,8 @@
 import { ControllerService, type ControllerState, readGoals } from '#metadata';
-import { type Address, finishSteps, type Steps } from '#platform';
+import type { Address } from '#platform';
 import { metadataTopicName, Raft } from '#raft';
 import { BrokerClient, type Peer } from '#transport';
+import { finishSteps, type Steps } from '#util';
 import type { Decision } from '../../src/metadata/controller/state.ts';
 import { Draft } from '../../src/metadata/goals/draft.ts';
 import type { Layout } from '../../src/metadata/goals/layout.ts';

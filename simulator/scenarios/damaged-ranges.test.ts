@@ -1,6 +1,7 @@
 import { expect, vi } from 'vitest';
-import { commitAsNonMember, describeTopics, listReachableGroups } from '#client';
-import { executeRecoveries, planRecoveries } from '#client/recover/index.ts';
+import { commitAsNonMember, describeTopics } from '#admin';
+import { executeRecoveries, planRecoveries } from '#admin/recover/index.ts';
+import { listReachableGroups } from '#client';
 import { ObjectStoreError } from '#platform';
 import { batchesIn, RecordBatch } from '#protocol';
 import { batchOf, contentOf } from '#storage/testing.ts';

@@ -1,7 +1,6 @@
+import { type Cluster, withRetry } from '#client';
 import { errorSentence, KafkaError } from '#protocol';
 import { type BackupState, describeBackup } from '#protocol/extensions/describe-backup.ts';
-import type { Cluster } from '../cluster.ts';
-import { withRetry } from '../retry.ts';
 
 /** The backup as the controller knows it. DescribeBackup describes the fields. Unknown values are null. */
 export interface BackupStatus {

@@ -1,7 +1,6 @@
+import { type Cluster, createRequestError } from '#client';
 import { KafkaError } from '#protocol';
 import { type DescribeClusterResponse, describeCluster } from '#protocol/apis/describe-cluster.ts';
-import type { Cluster } from '../cluster.ts';
-import { createRequestError } from './request-error.ts';
 
 /** Describes the cluster and its brokers. Fenced brokers are included if the cluster supports it (KIP-1073). */
 export async function describeBrokers(cluster: Cluster): Promise<DescribeClusterResponse> {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { FakeCluster, type Sent } from '#client/testing.ts';
 import { NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
-import { FakeCluster, type Sent } from '../testing.ts';
 import { readClusterStatus } from './cluster-status.ts';
 
 const voter = (replicaId: number, lastFetchTimestamp: bigint) => ({ replicaId, logEndOffset: 1n, lastFetchTimestamp });

@@ -1,15 +1,22 @@
-import { backoffs, formatAddress, getOrInsert, isError, NetworkError, retry } from '#platform';
+import {
+  type Cluster,
+  ClusterWithTimeouts,
+  createRequestError,
+  describeLogDirectories,
+  type LogDirectory,
+  type MetadataSnapshot,
+  maxSinceFetchMs,
+  type Quorum,
+  readMetadata,
+  readQuorum,
+} from '#client';
+import { backoffs, formatAddress, NetworkError, retry } from '#platform';
 import { asSentence, KafkaError } from '#protocol';
 import { listPartitionReassignments } from '#protocol/apis/list-partition-reassignments.ts';
-import { type Cluster, ClusterWithTimeouts } from '../cluster.ts';
-import type { MetadataSnapshot } from '../metadata.ts';
-import { readMetadata } from '../read-metadata.ts';
+import { getOrInsert, isError } from '#util';
 import { describeBrokers } from './brokers.ts';
 import { type GoalProgress, readGoalProgress } from './goals.ts';
-import { describeLogDirectories, type LogDirectory } from './log-dirs.ts';
 import { findPeerWarnings } from './peer-warnings.ts';
-import { maxSinceFetchMs, type Quorum, readQuorum } from './quorum.ts';
-import { createRequestError } from './request-error.ts';
 
 /** A registered broker, or a voter that is no broker. */
 export interface NodeStatus {

@@ -1,6 +1,5 @@
+import { type Cluster, requestSettings, type Setting, type SettingsOwner } from '#client';
 import { schemaConfigs } from '#metadata';
-import type { Cluster } from '../cluster.ts';
-import { requestSettings, type Setting, type SettingsOwner } from './settings.ts';
 
 /**
  * Requests all settings of a topic, broker or group, sorted by name.

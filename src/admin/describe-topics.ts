@@ -1,10 +1,9 @@
-import { ascending } from '#notation';
-import { getOrInsert } from '#platform';
+import { type Cluster, createRequestError } from '#client';
 import { type ErrorName, KafkaError } from '#protocol';
 import { type DescribeTopicPartitionsResponse, describeTopicPartitions } from '#protocol/apis/describe-topic-partitions.ts';
 import { type MetadataResponse, metadata } from '#protocol/apis/metadata.ts';
-import type { Cluster } from '../cluster.ts';
-import { createRequestError } from './request-error.ts';
+import { ascending } from '#text';
+import { getOrInsert } from '#util';
 
 /** The state of one partition, as reported by the cluster. */
 export interface DescribedPartition {

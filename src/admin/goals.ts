@@ -1,9 +1,6 @@
+import { type Cluster, type ResponseError, sendToController, withRetry } from '#client';
 import { errorSentence, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
 import { alterClusterGoals, describeClusterGoals } from '#protocol/extensions/cluster-goals.ts';
-import type { Cluster } from '../cluster.ts';
-import type { ResponseError } from '../coordinator.ts';
-import { withRetry } from '../retry.ts';
-import { sendToController } from './controller.ts';
 
 /** Goals to store or to cancel. */
 export type GoalRequest = Partial<RequestInput<typeof alterClusterGoals>>;

@@ -1,13 +1,10 @@
+import { type Cluster, ClusterWithTimeouts, createRequestError, earliestTimestamp, findOffsets, latestTimestamp, topicIdOf } from '#client';
 import { isInternalTopic } from '#metadata';
-import { ascending } from '#notation';
 import { KafkaError } from '#protocol';
 import { type MetadataResponse, metadata } from '#protocol/apis/metadata.ts';
 import { schemasTopic } from '#schemas/model/subjects.ts';
-import { type Cluster, ClusterWithTimeouts } from '../cluster.ts';
-import { earliestTimestamp, findOffsets, latestTimestamp } from '../list-offsets.ts';
-import { topicIdOf } from '../metadata.ts';
+import { ascending } from '#text';
 import { type Moves, readMoves } from './moves.ts';
-import { createRequestError } from './request-error.ts';
 
 /** A topic without the details of its partitions. */
 export interface ListedTopic {

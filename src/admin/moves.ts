@@ -1,7 +1,6 @@
+import { type Cluster, ifAvailable, type KnownPartition, nameOf } from '#client';
 import { isUnderReplicated } from '#metadata';
 import { listPartitionReassignments } from '#protocol/apis/list-partition-reassignments.ts';
-import { type Cluster, ifAvailable } from '../cluster.ts';
-import { type KnownPartition, nameOf } from '../metadata.ts';
 
 /** Timeout for the controller's response. Without a controller, a listing is delayed by this time. */
 const controllerTimeoutMs = 1_000;

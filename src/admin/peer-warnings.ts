@@ -1,5 +1,5 @@
+import { type Cluster, ClusterWithTimeouts, ifAvailable } from '#client';
 import { formatAddress } from '#platform';
-import { type Cluster, ClusterWithTimeouts, ifAvailable } from '../cluster.ts';
 import { describeBrokers } from './brokers.ts';
 import { describeSettings } from './describe-settings.ts';
 

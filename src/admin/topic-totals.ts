@@ -1,6 +1,5 @@
-import { type Cluster, ClusterWithTimeouts } from '../cluster.ts';
+import { type Cluster, ClusterWithTimeouts, readPartitionSizes, type TopicSize } from '#client';
 import { type OffsetBounds, readOffsetBounds } from './list-topics.ts';
-import { readPartitionSizes, type TopicSize } from './log-dirs.ts';
 
 /** Timeout for a broker's response. A hung broker delays a listing by this time, and the totals of its partitions are then unknown. */
 const brokerTimeoutMs = 5_000;

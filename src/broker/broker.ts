@@ -1,8 +1,8 @@
 import { channel } from 'node:diagnostics_channel';
-import { awaitLater } from '#platform';
 import { loadCrc32c } from '#protocol';
 import type { Raft } from '#raft';
 import type { LocalPartitions, ReplicaManager } from '#replication';
+import { awaitLater } from '#util';
 import type { BrokerOptions } from './broker-options.ts';
 import { type BrokerParts, closeBrokerParts, openBrokerParts } from './broker-parts.ts';
 import type { BackupService } from './bucket/backup-service.ts';

@@ -3,8 +3,8 @@
  * with different values, and the broker that restarts last must not change the whole cluster.
  */
 import { type ConfigName, type EffectiveConfigs, type MetadataImage, replicationFactorOf, selfStoredConfigs } from '#metadata';
-import { pluralize } from '#notation';
-import { commandLine } from '#platform/command-line.ts';
+import { pluralize } from '#text';
+import { commandLine } from '#util';
 import { type InternalTopic, offsetsTopic, ownMinIsr, shareStateTopic, transactionsTopic } from './coordination/internal-topics.ts';
 
 /** Returns a warning for each shadowed startup setting, with the command that applies it. */

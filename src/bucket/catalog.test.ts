@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { finishSteps } from '#platform';
 import { zeroUuid } from '#protocol';
+import { finishSteps } from '#util';
 import { Catalog, findHole } from './catalog.ts';
 import { decodeEntry, type Entry, type Extent, encodeEntry, type LogHeader } from './format.ts';
 import { emptyLog } from './log-upload.ts';

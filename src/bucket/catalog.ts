@@ -1,4 +1,4 @@
-import { firstIndexWhere, type Steps } from '#platform';
+import { firstIndexWhere, type Steps } from '#util';
 import type { Entry, EntryHead, Extent, LogHeader, LogRange, PointReference } from './format.ts';
 import { folders } from './names.ts';
 

@@ -1,4 +1,5 @@
-import { type Clock, Semaphore, type Timer, waitUpTo } from '#platform';
+import { type Clock, type Timer, waitUpTo } from '#platform';
+import { Semaphore } from '#util';
 
 /** A new chunk is not evicted for this long, unless it was read to its end. Otherwise, many readers would only evict each other's chunks. */
 const protectedMs = 1000;

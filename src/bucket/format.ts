@@ -1,7 +1,7 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
-import type { Steps } from '#platform';
 import { type DecodedOf, decodeMessage, encodeMessage } from '#protocol';
 import { bucketEntryHead, bucketEntryItems } from '#protocol/extensions/bucket-entry.ts';
+import type { Steps } from '#util';
 
 export type EntryHead = DecodedOf<typeof bucketEntryHead>;
 export type Items = DecodedOf<typeof bucketEntryItems>;

@@ -1,4 +1,4 @@
-import { decodeText } from '#notation';
+import { decodeText } from '#text';
 
 export const minKeyBytes = 32;
 

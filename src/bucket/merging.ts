@@ -1,6 +1,7 @@
 /** Merges small extents, and moves the last extents out of packs that are mostly unused. Restore points do not change. */
-import type { Steps } from '#platform';
+
 import { maxOffset } from '#protocol';
+import type { Steps } from '#util';
 import type { Bucket } from './bucket.ts';
 import type { Catalog, StoredLog } from './catalog.ts';
 import type { EntryWriter } from './entry-writer.ts';

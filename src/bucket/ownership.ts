@@ -4,7 +4,7 @@
  * The *owner* is the cluster that writes the entries. Each entry renews the owner's lease. A *successor* is a new cluster that waits to
  * take over, and announces itself in the bucket. Each entry is a conditional write, so two clusters never both write the same entry.
  */
-import { commandLine } from '#platform/command-line.ts';
+import { commandLine } from '#util';
 import type { Bucket } from './bucket.ts';
 import type { Catalog } from './catalog.ts';
 import { BucketError } from './errors.ts';

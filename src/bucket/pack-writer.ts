@@ -1,4 +1,4 @@
-import { awaitLater } from '#platform';
+import { awaitLater } from '#util';
 import type { Bucket } from './bucket.ts';
 import type { Extent } from './format.ts';
 import { packName } from './names.ts';

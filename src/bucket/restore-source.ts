@@ -1,8 +1,9 @@
 import { applyRecords, type MetadataImage } from '#metadata';
-import { awaitLater, ignoreError, resultWithin } from '#platform';
+import { ignoreError, resultWithin } from '#platform';
 import { batchesIn, buildEndTransactionMarker, decodeMessageAt } from '#protocol';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { transactionLogKey, transactionLogValue } from '#protocol/stored/transactions.ts';
+import { awaitLater } from '#util';
 import { type Bucket, batchesBelow, returnDamage } from './bucket.ts';
 import { type Catalog, extentIndexOf, nextExtents } from './catalog.ts';
 import { BucketError, DamagedBackupError } from './errors.ts';

@@ -1,6 +1,7 @@
-import { BoundedMap, backoffs, InFlight, ignoreError, type Logger, LogLimiter, SingleFlight } from '#platform';
+import { backoffs, ignoreError, type Logger, LogLimiter } from '#platform';
 import { type AbortedTransaction, batchesIn, type DecompressionAccount, maxOffset, minOffset } from '#protocol';
 import { findTimestampInBatches, type TimestampedOffset } from '#storage';
+import { BoundedMap, InFlight, SingleFlight } from '#util';
 import { type Bucket, returnDamage } from './bucket.ts';
 import { type Catalog, extentIndexOf, findHole, nextExtents, partitionKey, type StoredLog } from './catalog.ts';
 import { type Chunk, ChunkCache } from './chunk-cache.ts';

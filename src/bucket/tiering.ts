@@ -1,7 +1,7 @@
 /** The decisions about tiered partitions that need the catalog. They do no I/O. See docs/internals/bucket.md. */
 import { hasRemoteStorage, type MetadataImage, notTiered, type TieredStart } from '#metadata';
-import type { Steps } from '#platform';
 import { EpochCache, type LogConfig } from '#storage';
+import type { Steps } from '#util';
 import { type Catalog, extentIndexOf, type StoredLog } from './catalog.ts';
 import type { LogHeader } from './format.ts';
 import { isOtherHistory } from './log-upload.ts';

@@ -1,6 +1,6 @@
-import { parseProperties } from '#notation';
 import { type Address, formatAddress } from '#platform';
 import { type Credentials, formatJaasConfig, formatProperties, parseJaasConfig, type SecurityFiles } from '#security';
+import { parseProperties } from '#text';
 
 /** Client settings for Java clients and Kafka's tools. The file contains the CA, so clients on other machines need only this file. */
 export function clientProperties(brokers: readonly Address[], { user, password }: Credentials, ca: string): string {

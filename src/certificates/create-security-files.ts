@@ -1,6 +1,7 @@
-import { decodeText, parseProperties } from '#notation';
-import { type Disk, DiskError, type Environment, InvalidInputError, type Platform, UserError } from '#platform';
+import { type Disk, DiskError, type Environment, type Platform } from '#platform';
 import { type Authority, type Credentials, SecurityFiles } from '#security';
+import { decodeText, parseProperties } from '#text';
+import { InvalidInputError, UserError } from '#util';
 import { credentialsIn } from './client-settings.ts';
 
 const passwordBytes = 18;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { removeCredential, scramMechanisms, setPassword } from '#admin';
 import { TestCluster } from '#broker/restore/testing.ts';
-import { removeCredential, scramMechanisms, setPassword } from '#client';
 import { SecurityFiles } from '#security';
 import type { NewAdmin } from './create-security-files.ts';
 import { createFirstAdmin, explainUnusedAdmin } from './first-admin.ts';

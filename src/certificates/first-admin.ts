@@ -1,8 +1,8 @@
+import { addDeclaredUsers, type DeclaredUserState, findDeclaredUserState, hasHadUsers } from '#admin';
 import type { Broker } from '#broker';
-import { addDeclaredUsers, type DeclaredUserState, findDeclaredUserState, hasHadUsers } from '#client';
 import type { Platform } from '#platform';
-import { commandLine } from '#platform/command-line.ts';
 import type { Credentials, SecurityFiles } from '#security';
+import { commandLine } from '#util';
 import type { NewAdmin } from './create-security-files.ts';
 
 /**

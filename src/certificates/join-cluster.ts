@@ -1,6 +1,7 @@
-import { type Address, formatAddress, type Platform, UserError } from '#platform';
+import { type Address, formatAddress, type Platform } from '#platform';
 import { createKey, requestToJoin, SecurityFiles } from '#security';
 import { checkDataFormat, checkFormatAndLock, readMetaProperties, UnknownFormatError } from '#storage';
+import { UserError } from '#util';
 
 /** The address of a broker, and a token with which this broker can join its cluster. */
 export interface Invitation {

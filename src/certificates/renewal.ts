@@ -1,5 +1,6 @@
-import { type Clock, type Environment, InvalidInputError, type Platform, UserError } from '#platform';
+import type { Clock, Environment, Platform } from '#platform';
 import type { SecurityFiles } from '#security';
+import { InvalidInputError, UserError } from '#util';
 import { openSharedFiles } from './create-security-files.ts';
 import type { Invitation } from './join-cluster.ts';
 

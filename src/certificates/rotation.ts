@@ -1,8 +1,9 @@
 import type { Cluster } from '#client';
-import { memoryDisk, UserError } from '#platform';
+import { memoryDisk } from '#platform';
 import { type ErrorName, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
 import { alterCertificates, describeCertificates, issueCertificate } from '#protocol/extensions/certificates.ts';
 import { type IssuedCertificate, SecurityFiles } from '#security';
+import { UserError } from '#util';
 
 type BrokerState = ResponseOf<typeof describeCertificates>;
 type Step = Omit<RequestInput<typeof alterCertificates>, 'expectedAuthorityIds'>;

@@ -1,5 +1,6 @@
-import { type Environment, InvalidInputError, type Platform, UserError } from '#platform';
+import type { Environment, Platform } from '#platform';
 import { createKey, namesIn, SecurityFiles } from '#security';
+import { InvalidInputError, UserError } from '#util';
 import { clientProperties, credentialsIn, updateClientSettings } from './client-settings.ts';
 import { openCertificates, randomAdmin, readAdmin } from './create-security-files.ts';
 

@@ -1,5 +1,5 @@
 import { type Address, maxPort } from '#platform';
-import { hideSecret } from '#platform/command-line.ts';
+import { hideSecret } from '#util';
 import { UsageError } from './cli-error.ts';
 
 /** Loopback host names and addresses. They are interchangeable: `localhost:8080` and `127.0.0.1:8080` are the same broker. */

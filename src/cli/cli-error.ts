@@ -1,4 +1,4 @@
-import { InvalidInputError, UnavailableError, UserError } from '#platform';
+import { InvalidInputError, UnavailableError, UserError } from '#util';
 import { type ExitCode, exitCodes } from './exit-codes.ts';
 
 /** An error that ends the command with a certain exit code. The message goes to stderr. */

@@ -1,8 +1,8 @@
-import { decodeText, parseProperties } from '#notation';
 import { type Disk, DiskError, nodePlatform } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ClientCredentials } from '#security';
 import { ownFiles } from '#storage/format/own-files.ts';
+import { decodeText, parseProperties } from '#text';
 import { CliError } from './cli-error.ts';
 import { listDefaultDirectories } from './data-directories.ts';
 import { exitCodes } from './exit-codes.ts';

@@ -1,5 +1,5 @@
 import { createInterface } from 'node:readline';
-import { escapeControlCharacters } from '#platform/control-characters.ts';
+import { escapeControlCharacters } from '#util';
 import { CliError } from './cli-error.ts';
 import { exitCodes } from './exit-codes.ts';
 import { printNotice } from './print.ts';

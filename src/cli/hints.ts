@@ -1,4 +1,4 @@
-import { commandLine, hideSecret } from '#platform/command-line.ts';
+import { commandLine, hideSecret } from '#util';
 import { optionValues } from './own-command.ts';
 
 /** A fixed text, or a function that builds the text from the user's input: the argument after the key's words, and the flag values. */

@@ -1,4 +1,4 @@
-import { commandLine, hideSecret, quoteForShell } from '#platform/command-line.ts';
+import { commandLine, hideSecret, quoteForShell } from '#util';
 import { findHints } from './hints.ts';
 import { findOwnCommand } from './kafka-tools/own-commands.ts';
 import { guardTranslation, optionValues } from './own-command.ts';

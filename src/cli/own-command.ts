@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { commandLine, hideSecret, quoteForShell } from '#platform/command-line.ts';
+import { commandLine, hideSecret, quoteForShell } from '#util';
 
 /** The command that the user types to start this program, for messages: with npx, from the folder of a clone, or installed. */
 export function typedCommand(

@@ -1,5 +1,5 @@
 import { styleText } from 'node:util';
-import { escapeControlCharacters, escapeTerminalSequences } from '#platform/control-characters.ts';
+import { escapeControlCharacters, escapeTerminalSequences } from '#util';
 import { nameTypedCommand } from './own-command.ts';
 
 /**

@@ -1,5 +1,6 @@
 import { CommanderError } from 'commander';
-import { DiskError, isError, programVersion, UserError } from '#platform';
+import { DiskError, programVersion } from '#platform';
+import { isError, UserError } from '#util';
 import { addAccessCommands } from './access/commands.ts';
 import { addBackupCommands } from './backup/backup-command.ts';
 import { addRestoreCommand } from './backup/restore-command.ts';

@@ -1,4 +1,4 @@
-import { parseSetting } from '#notation';
+import { parseSetting } from '#text';
 import { CliError } from './cli-error.ts';
 import { exitCodes } from './exit-codes.ts';
 

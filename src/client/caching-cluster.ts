@@ -1,6 +1,7 @@
-import { type Clock, SingleFlight } from '#platform';
+import type { Clock } from '#platform';
 import type { Api, DecompressionAccount, RequestInput, ResponseOf } from '#protocol';
 import { type MetadataRequestInput, type MetadataResponse, metadata } from '#protocol/apis/metadata.ts';
+import { SingleFlight } from '#util';
 import type { Cluster, Recipient, SendOptions } from './cluster.ts';
 import { MetadataCache } from './metadata-cache.ts';
 import { requestMetadata } from './read-metadata.ts';

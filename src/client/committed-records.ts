@@ -1,4 +1,3 @@
-import type { Steps } from '#platform';
 import {
   type AbortedTransaction,
   batchesIn,
@@ -11,6 +10,7 @@ import {
   type RecordBatch,
   withMemory,
 } from '#protocol';
+import type { Steps } from '#util';
 import type { Cluster } from './cluster.ts';
 
 /** The records of one batch, or of a part of it, that a read_committed consumer may read. */

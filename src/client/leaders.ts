@@ -1,5 +1,6 @@
-import { backoffMs, backoffs, getOrInsert, ignoreError, NetworkError, sleep } from '#platform';
+import { backoffMs, backoffs, ignoreError, NetworkError, sleep } from '#platform';
 import { asKafkaError, type ErrorName, KafkaError } from '#protocol';
+import { getOrInsert } from '#util';
 import type { Cluster } from './cluster.ts';
 import { type KnownPartition, type KnownTopic, nameOf, type TopicPartition } from './metadata.ts';
 import { readMetadata } from './read-metadata.ts';

@@ -1,6 +1,6 @@
-import { getOrInsert } from '#platform';
 import { errorSentence } from '#protocol';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
+import { getOrInsert } from '#util';
 import type { Cluster } from './cluster.ts';
 import { awaitLeaderResponse, createLeaderLink } from './leader-link.ts';
 import { createPartitionError, type PartitionResult, sendToLeaders } from './leaders.ts';

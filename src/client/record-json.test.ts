@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { ValueFormat } from '#notation';
 import type { LogRecord } from '#protocol';
+import type { ValueFormat } from '#text';
 import { type ParsedRecord, recordJson } from './record-json.ts';
 
 const arbitraryBytes = fc.option(

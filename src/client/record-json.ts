@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { type JsonRecord, RecordJson } from '#notation';
+import { type JsonRecord, RecordJson } from '#text';
 
 export type ParsedRecord = JsonRecord<Buffer>;
 

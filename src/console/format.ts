@@ -1,6 +1,6 @@
 /** Formats numbers and times in the same way on all pages. */
 
-import { formatBytes, pluralize } from '#notation';
+import { formatBytes, pluralize } from '#text';
 
 const counts = new Intl.NumberFormat('en');
 
@@ -27,7 +27,7 @@ export function formatByteRate(perSecond: number): string {
   return `${formatBytes(Math.ceil(perSecond))}/s`;
 }
 
-export { formatDuration } from '#notation';
+export { formatDuration } from '#text';
 
 /** Formats a time in milliseconds since 1970 as local time, with milliseconds: `2026-12-21 14:03:07.123`. */
 export function formatTime(timestampMs: number | string): string {

@@ -1,6 +1,6 @@
-import { splitList } from '#notation';
 import { type Disk, type Environment, readTextIfExists } from '#platform';
 import { ownFiles } from '#storage/format/own-files.ts';
+import { splitList } from '#text';
 import { readMountedSettings } from './mounted-settings.ts';
 import type { SetUp } from './set-up.ts';
 

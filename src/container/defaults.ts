@@ -1,5 +1,5 @@
-import { splitList } from '#notation';
 import { isLoopback } from '#platform';
+import { splitList } from '#text';
 import type { SetUp } from './set-up.ts';
 
 const source = 'the default of the image';

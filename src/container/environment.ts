@@ -1,6 +1,6 @@
-import { brokerConfigs, findSimilarNames, ignoredConfigs } from '#metadata';
-import { splitList } from '#notation';
+import { brokerConfigs, ignoredConfigs } from '#metadata';
 import type { Environment } from '#platform';
+import { findSimilarNames, splitList } from '#text';
 import { clientVariables, loginVariables } from './client-variables.ts';
 import type { FormattedUser } from './status.ts';
 

@@ -1,5 +1,6 @@
-import { keepProcessAlive, type Platform, type UserError } from '#platform';
+import { keepProcessAlive, type Platform } from '#platform';
 import { ownFiles } from '#storage/format/own-files.ts';
+import type { UserError } from '#util';
 import { findDataDirectory } from './data-directory.ts';
 import type { EnvironmentSettings } from './environment.ts';
 import { type BrokerStart, readContainerSettings } from './settings.ts';

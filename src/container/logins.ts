@@ -1,6 +1,7 @@
-import { decodeText, splitList } from '#notation';
-import { type Disk, InvalidInputError } from '#platform';
+import type { Disk } from '#platform';
 import { classifyCallbackHandler, isPluginModule, type JaasConfig, loginModules, parseJaasConfig, parseJaasFile } from '#security';
+import { decodeText, splitList } from '#text';
+import { InvalidInputError } from '#util';
 import { beforeBitnamiCopy, findBitnamiFile } from './certificates.ts';
 import type { SetUp } from './set-up.ts';
 

@@ -1,5 +1,5 @@
-import { decodeText, parseProperties } from '#notation';
 import type { Disk } from '#platform';
+import { decodeText, parseProperties } from '#text';
 import { bitnamiDirectories } from './certificates.ts';
 
 /** The directories in which other images look for a server.properties of the user. */

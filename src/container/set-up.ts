@@ -1,6 +1,7 @@
 import type { CheckedName, ConfigTexts } from '#metadata';
-import { decodeText, splitList } from '#notation';
-import { type Disk, DiskError, type Environment, InvalidInputError, type UserError } from '#platform';
+import { type Disk, DiskError, type Environment } from '#platform';
+import { decodeText, splitList } from '#text';
+import { InvalidInputError, type UserError } from '#util';
 
 /** The user's own settings, from variables, files and flags. */
 export interface MergedSettings {

@@ -1,7 +1,8 @@
 import { brokerConfigDefinition, checkConfig } from '#metadata';
-import { parsePropertyValue, splitList } from '#notation';
-import type { Disk, Environment, UserError } from '#platform';
+import type { Disk, Environment } from '#platform';
 import { KafkaError } from '#protocol';
+import { parsePropertyValue, splitList } from '#text';
+import type { UserError } from '#util';
 import { beforeBitnamiCopy, fillCertificates } from './certificates.ts';
 import { fillDataDirectory, refuseDataOfKafka } from './data-directory.ts';
 import { fillListeners, fillNodeId, refuseCommands, warnAboutLocalAddress } from './defaults.ts';

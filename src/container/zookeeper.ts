@@ -1,4 +1,5 @@
-import { isLoopback, type UserError } from '#platform';
+import { isLoopback } from '#platform';
+import type { UserError } from '#util';
 import type { SetUp } from './set-up.ts';
 
 const replicationSettings = [

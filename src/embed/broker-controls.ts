@@ -1,5 +1,6 @@
 import type { BrokerFaults, ClusterControls } from '#http/cluster-controls.ts';
-import { background, getOrInsert, type Logger, Semaphore } from '#platform';
+import { background, type Logger } from '#platform';
+import { getOrInsert, Semaphore } from '#util';
 import type { EmbeddedBroker } from './embedded-broker.ts';
 
 const stoppedStates: ReadonlySet<string> = new Set(['stopped', 'stopping', 'killed', 'failed']);

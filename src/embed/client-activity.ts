@@ -1,8 +1,9 @@
 import type { InterceptedRequest, Outcome } from '#broker';
 import { nameOf } from '#client';
-import { BoundedMap, type Clock, getOrInsert } from '#platform';
+import type { Clock } from '#platform';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
 import type { ClientConnection } from '#transport';
+import { BoundedMap, getOrInsert } from '#util';
 
 /** How long a client may take to connect again after a fault. It is the longest default backoff of librdkafka. */
 const reconnectMs = 10_000;

@@ -1,9 +1,9 @@
 import { alterSettings } from '#client';
 import type { DescribedTopic } from '#init';
 import type { TopicImage } from '#metadata';
-import { getOrInsert } from '#platform';
 import { KafkaError } from '#protocol';
 import type { Partition } from '#replication';
+import { getOrInsert } from '#util';
 import type { DirectCluster } from './direct-cluster.ts';
 import { retryUntil } from './wait-until.ts';
 

@@ -1,4 +1,5 @@
-import { type DescribedGroup, deleteGroup, describeGroupsOf, type GroupMember, listReachableGroups, sendToCoordinator } from '#client';
+import { deleteGroup } from '#admin';
+import { type DescribedGroup, describeGroupsOf, type GroupMember, listReachableGroups, sendToCoordinator } from '#client';
 import { ignoreError } from '#platform';
 import { consumerGroupHeartbeat } from '#protocol/apis/consumer-group-heartbeat.ts';
 import { leaveGroup } from '#protocol/apis/leave-group.ts';

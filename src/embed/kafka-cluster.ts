@@ -1,4 +1,4 @@
-import { isSystemTopic } from '#client';
+import { isSystemTopic } from '#admin';
 import type { AclOptions, Description, Schemas, Topics } from '#init';
 import type { ClusterClock } from '#platform';
 import { applySetUp, untilSameMetadata } from './apply-set-up.ts';

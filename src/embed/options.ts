@@ -1,7 +1,7 @@
 import type { InitOptions, Schemas, Topics } from '#init';
 import { findMisspelledBrokerConfig, isKnownBrokerConfig } from '#metadata';
-import { parseSetting } from '#notation';
 import { explainInvalidHost, type Logger } from '#platform';
+import { parseSetting } from '#text';
 import {
   abortSignal,
   checkedElsewhere,

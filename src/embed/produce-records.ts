@@ -9,12 +9,12 @@ import {
   SharedWriter,
 } from '#client';
 import { toJson } from '#http/client/to-json.ts';
-import { isBytes } from '#platform';
 import { KafkaError, type RecordInput } from '#protocol';
 import type { VersionCodec } from '#schemas';
 import { PayloadError } from '#schemas/model/errors.ts';
 import { qualifySubject } from '#schemas/model/subjects.ts';
 import { addIdPrefix } from '#schemas/model/wire.ts';
+import { isBytes } from '#util';
 import { OptionError } from './option-error.ts';
 import type { ProduceRecord } from './record.ts';
 

@@ -13,8 +13,8 @@ import {
   resolvePosition,
   scanTopic,
 } from '#client';
-import { type PositionSpec, pluralize } from '#notation';
 import { KafkaError } from '#protocol';
+import { type PositionSpec, pluralize } from '#text';
 import type { DirectCluster } from './direct-cluster.ts';
 import { untilMarkersWritten } from './ending-transactions.ts';
 import { type ReadRecord, readRecord } from './record.ts';

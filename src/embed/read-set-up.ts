@@ -10,7 +10,8 @@ import {
   readInitFile,
   verifyDescription,
 } from '#init';
-import { builtInTypeOf, NodeDisk } from '#platform';
+import { NodeDisk } from '#platform';
+import { builtInTypeOf } from '#util';
 import { OptionError } from './option-error.ts';
 import type { ClusterOptions } from './options.ts';
 

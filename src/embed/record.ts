@@ -1,5 +1,5 @@
-import type { DecodedPart, DecodedRecord } from '#notation';
 import type { LogRecord } from '#protocol';
+import type { DecodedPart, DecodedRecord } from '#text';
 
 /** A record returned by {@link KafkaCluster.records}. */
 export interface ReadRecord {

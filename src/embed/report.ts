@@ -1,7 +1,7 @@
 import { type DescribedGroup, describeGroupWithLag, nameOf } from '#client';
 import { isInternalTopic, type TopicImage } from '#metadata';
-import { pluralize } from '#notation';
 import { ignoreError, waitUpTo } from '#platform';
+import { pluralize } from '#text';
 import type { ClientActivity } from './client-activity.ts';
 import type { DirectCluster } from './direct-cluster.ts';
 import type { EmbeddedBroker } from './embedded-broker.ts';

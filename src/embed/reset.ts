@@ -1,4 +1,5 @@
-import { alterGoals, alterSettings } from '#client';
+import { alterGoals } from '#admin';
+import { alterSettings } from '#client';
 import type { Description } from '#init';
 import { configResourceCodes, isInternalTopic, isManagedByRegistry, managedByRegistry, readGoals } from '#metadata';
 import { findCoordinator } from '#protocol/apis/find-coordinator.ts';

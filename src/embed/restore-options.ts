@@ -1,5 +1,5 @@
-import { parseTime } from '#notation';
-import { builtInTypeOf, isBytes } from '#platform';
+import { parseTime } from '#text';
+import { builtInTypeOf, isBytes } from '#util';
 import { options, type Rule, rule } from './arguments/rules.ts';
 import { OptionError } from './option-error.ts';
 

@@ -1,6 +1,5 @@
 import { hostname, networkInterfaces } from 'node:os';
 import type { Description } from '#init';
-import { parseSetting } from '#notation';
 import {
   type Address,
   ClusterClock,
@@ -22,6 +21,7 @@ import {
   silentLogger,
 } from '#platform';
 import { checkDataFormat } from '#storage';
+import { parseSetting } from '#text';
 import { applySetUp } from './apply-set-up.ts';
 import { BrokerControls } from './broker-controls.ts';
 import { ClientActivity } from './client-activity.ts';

@@ -1,6 +1,6 @@
 import { describeGroup, listReachableGroups, nameOf, readMetadata } from '#client';
-import { shortText } from '#platform';
 import { KafkaError } from '#protocol';
+import { shortText } from '#util';
 import { checkMethods } from './arguments/check-methods.ts';
 import { waitMethods } from './arguments/methods.ts';
 import { type ClientActivity, maxDoubtMs } from './client-activity.ts';

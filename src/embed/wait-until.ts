@@ -1,5 +1,6 @@
-import { type Clock, getOrInsert, NetworkError, sleep } from '#platform';
+import { type Clock, NetworkError, sleep } from '#platform';
 import { KafkaError } from '#protocol';
+import { getOrInsert } from '#util';
 import type { RunControl } from './run-control.ts';
 
 /** Timeout and abort signal of a wait. */

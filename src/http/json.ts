@@ -1,4 +1,4 @@
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 
 /** A longer string is escaped or encoded in slices of this length. */
 const sliceLength = 128 * 1024;

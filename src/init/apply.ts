@@ -1,23 +1,20 @@
+import { addDeclaredAcls, addDeclaredUsers, type DeclaredAccessOptions, describeSettings } from '#admin';
 import {
-  addDeclaredAcls,
-  addDeclaredUsers,
   addPartitions,
   alterSettings,
   type Cluster,
-  type DeclaredAccessOptions,
-  describeSettings,
   isRetriableFailure,
   type KnownTopic,
   readMetadata,
   sendToController,
   withRetry,
 } from '#client';
-import { pluralize } from '#notation';
-import { commandLine } from '#platform/command-line.ts';
 import { isRetriable, KafkaError } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import type { SchemaRegistry } from '#schemas/model/registry.ts';
 import type { Acl } from '#security';
+import { pluralize } from '#text';
+import { commandLine } from '#util';
 import { type DescribedTopic, type DescribedUser, type Description, toTopicCreation } from './description.ts';
 import { isBehindOtherWriter, seedTopic } from './seed.ts';
 import { InitError } from './source.ts';

@@ -1,4 +1,4 @@
-import { pluralize } from '#notation';
+import { pluralize } from '#text';
 import { type Description, mergeDescriptions } from './description.ts';
 import { type ReadContext, readDescription } from './read-description.ts';
 import { InitError } from './source.ts';

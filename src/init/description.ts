@@ -1,10 +1,10 @@
-import type { DeclaredUser } from '#client';
+import type { DeclaredUser } from '#admin';
 import type { ConfigTexts } from '#metadata';
-import type { GivenJson } from '#notation';
 import type { AclOperation, RecordInput, RequestInput } from '#protocol';
 import type { createTopics } from '#protocol/apis/create-topics.ts';
 import type { CompatibilityLevel } from '#schemas/model/registry.ts';
 import type { Acl } from '#security';
+import type { GivenJson } from '#text';
 import type { LocalSchema } from './schemas/local-schema.ts';
 import type { Place } from './source.ts';
 

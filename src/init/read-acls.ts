@@ -1,4 +1,3 @@
-import { findSimilarNames } from '#metadata';
 import {
   type Acl,
   type AclResource,
@@ -12,6 +11,7 @@ import {
   rulesOfRole,
   toUserPrincipal,
 } from '#security';
+import { findSimilarNames } from '#text';
 import type { AclOptions } from './description.ts';
 import { suggestName } from './schema.ts';
 import type { Place } from './source.ts';

@@ -4,14 +4,13 @@ import {
   explainInvalidTopicName,
   findConfigDefinition,
   findMisspelledBrokerConfig,
-  findSimilarNames,
   isInternalTopic,
   isKnownBrokerConfig,
   topicConfigs,
 } from '#metadata';
-import { parseSetting, pluralize } from '#notation';
 import type { Disk } from '#platform';
 import { KafkaError } from '#protocol';
+import { findSimilarNames, parseSetting, pluralize } from '#text';
 import type { DescribedTopic, DescribedUser, Description, InitOptions, TopicOptions, Topics } from './description.ts';
 import { readAcl } from './read-acls.ts';
 import { readRecords } from './read-records.ts';

@@ -1,6 +1,6 @@
 import type { Document, LineCounter } from 'yaml';
-import { decodeText, namesPipe } from '#notation';
 import { DiskError } from '#platform';
+import { decodeText, namesPipe } from '#text';
 import type { Description } from './description.ts';
 import { type ReadContext, readFrom } from './read-description.ts';
 import { ExactNumber, InitError, type Path, Place } from './source.ts';

@@ -1,6 +1,7 @@
 import { exactJson, recordJson } from '#client';
-import { decodeText, RecordJsonError } from '#notation';
-import { builtInTypeOf, type Disk, DiskError, isBytes, isError } from '#platform';
+import { type Disk, DiskError } from '#platform';
+import { decodeText, RecordJsonError } from '#text';
+import { builtInTypeOf, isBytes, isError } from '#util';
 import type { DescribedRecord, DescribedTopic, TopicOptions } from './description.ts';
 import { ExactNumber, Place } from './source.ts';
 

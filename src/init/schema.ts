@@ -1,8 +1,9 @@
-import { brokerConfigs, type ConfigDefinition, findSimilarNames, topicConfigs } from '#metadata';
-import { builtInTypeOf } from '#platform';
+import { brokerConfigs, type ConfigDefinition, topicConfigs } from '#metadata';
 import { schemaTypes } from '#schemas/model/format.ts';
 import { compatibilityLevels } from '#schemas/model/registry.ts';
 import { aclOperations } from '#security';
+import { findSimilarNames } from '#text';
+import { builtInTypeOf } from '#util';
 import type { AclOptions, InitOptions, SchemaOptions, TopicOptions } from './description.ts';
 import { ExactNumber, type Place } from './source.ts';
 

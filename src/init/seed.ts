@@ -1,7 +1,7 @@
+import { describeSettings } from '#admin';
 import {
   type Cluster,
   createWriter,
-  describeSettings,
   earliestTimestamp,
   estimateRecordSize,
   findOffsetsOrThrow,

@@ -28,7 +28,6 @@ export { isManagedByRegistry, managedByRegistry } from './configs/registry-topic
 export { saslMechanisms } from './configs/sasl-configs.ts';
 export { schemaConfigs } from './configs/schema-configs.ts';
 export { type PartValidation, readSchemaValidation, type SchemaValidation } from './configs/schema-validation.ts';
-export { findSimilarNames } from './configs/similar-names.ts';
 export { hasRemoteStorage } from './configs/tiering-rules.ts';
 export { restoreInProgress, topicConfigs } from './configs/topic-configs.ts';
 export {

@@ -1,8 +1,9 @@
 import assert, { AssertionError } from 'node:assert/strict';
-import { type Clock, finishSteps, type Logger, type Steps } from '#platform';
+import type { Clock, Logger } from '#platform';
 import { ProtocolError } from '#protocol';
 import { decodeMetadataRecord, type MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { CommittedRecords, DeliveredSnapshot } from '#raft';
+import { finishSteps, type Steps } from '#util';
 import type { MetadataDelta } from './image/delta.ts';
 import { emptyImage, type MetadataImage } from './image/image.ts';
 import { ImageBuilder, type LogPosition, loadSnapshotImage } from './image/image-builder.ts';

@@ -1,5 +1,5 @@
-import { compileClientRe2, expandedSizeOf, lastAlternationOf } from '#platform';
 import { KafkaError } from '#protocol';
+import { compileClientRe2, expandedSizeOf, lastAlternationOf } from '#util';
 
 /** Maximum length of a regular expression that is compiled in one step. */
 const maxPatternLength = 1024;

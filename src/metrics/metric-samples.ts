@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Telemetry } from '#broker';
-import { type DurationHistogram, getOrInsert, type Scheduler } from '#platform';
+import type { Scheduler } from '#platform';
+import { type DurationHistogram, getOrInsert } from '#util';
 import type { MetricDefinition } from './definition.ts';
 
 export type LabelValue = string | number;

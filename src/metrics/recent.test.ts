@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { DurationHistogram } from '#platform';
+import { DurationHistogram } from '#util';
 import { RecentDurations, RecentRate } from './recent.ts';
 
 const minuteMs = 60_000;

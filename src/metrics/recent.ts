@@ -1,4 +1,4 @@
-import { type BucketCounts, type DurationHistogram, durationQuantile } from '#platform';
+import { type BucketCounts, type DurationHistogram, durationQuantile } from '#util';
 
 const windowMs = 60_000;
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { DurationHistogram } from '#platform';
+import { DurationHistogram } from '#util';
 import { defineCounter, defineGauge, defineHistogram, defineSummary, type MetricDefinition } from './definition.ts';
 import { MetricSamples } from './metric-samples.ts';
 import { formatMetrics, type MetricsFormat } from './render.ts';

@@ -1,4 +1,4 @@
-import { escapeControlCharacters } from './control-characters.ts';
+import { escapeControlCharacters } from '#util';
 
 /** A line of the audit log. It has the fields of a line of the broker's log. */
 export interface AuditLine {

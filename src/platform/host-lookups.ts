@@ -1,4 +1,4 @@
-import { BoundedMap } from './bounded-map.ts';
+import { BoundedMap } from '#util';
 import type { Clock, Timer } from './clock.ts';
 
 /** How long a connection waits for a new DNS answer before it uses the previous answer. */

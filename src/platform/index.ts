@@ -4,15 +4,10 @@
  */
 
 export { type AuditLine, type AuditOutput, formatAuditLine } from './audit-output.ts';
-export { awaitLater } from './await-later.ts';
 export { background, ignoreError } from './background.ts';
 export { Backoff, type BackoffPolicy, backoffMs, backoffs, retry } from './backoff.ts';
-export { BoundedMap } from './bounded-map.ts';
 export { minBrokerMemoryBytes, resolveBrokerMemory } from './broker-memory.ts';
-export { builtInTypeOf, isBytes, isError } from './built-in-types.ts';
 export { type Clock, resultWithin, sleep, type Timer, waitUpTo } from './clock.ts';
-export { escapeControlCharacters, escapeTerminalSequences } from './control-characters.ts';
-export { copyToKeep } from './copy-to-keep.ts';
 export {
   type Disk,
   DiskError,
@@ -24,17 +19,11 @@ export {
   readLargeFile,
   readTextIfExists,
 } from './disk.ts';
-export { type BucketCounts, bucketBoundsMs, DurationHistogram, durationQuantile } from './duration-histogram.ts';
 export { ClusterClock } from './embedded/cluster-clock.ts';
 export { LocalNetwork } from './embedded/local-network.ts';
 export { EmbeddedProcess, type EmbeddedProcessOptions } from './embedded/process.ts';
 export { ProcessNetwork, ReservedPort } from './embedded/process-network.ts';
-export { firstIndexWhere } from './first-index.ts';
-export { getOrInsert } from './get-or-insert.ts';
-export { Heap } from './heap.ts';
 export type { HostLookup } from './host-lookups.ts';
-export { IdMap, IdSet, idKey, maxHashedLength } from './id-map.ts';
-export { InFlight } from './in-flight.ts';
 export { type IpNetwork, isIpAddress, networkOf, normalizeIpAddress, parseIpNetwork } from './ip-address.ts';
 export { type Logger, silentLogger } from './log.ts';
 export { createLeveledLogger, type LogLevel, LogLevels, levelsOf, logLevels } from './log-levels.ts';
@@ -97,10 +86,7 @@ export { directoryOf } from './paths.ts';
 export { PausedWorkLimit } from './paused-work-limit.ts';
 export type { Platform } from './platform.ts';
 export type { Random } from './random.ts';
-export { compileClientRe2, compileRe2, expandedSizeOf, lastAlternationOf, translateToRe2 } from './re2.ts';
 export { Scheduler } from './scheduler.ts';
-export { Semaphore } from './semaphore.ts';
-export { shortText } from './short-text.ts';
 export { HostClock, SimulatedClock } from './simulated/clock.ts';
 export { memoryDisk, SimulatedDisk } from './simulated/disk.ts';
 export type { DiskOperation, FaultScope } from './simulated/disk-faults.ts';
@@ -115,10 +101,6 @@ export { MemoryObjectStore } from './simulated/object-store.ts';
 export { SeededRandom } from './simulated/random.ts';
 export type { DiskDelay, SimulatedDiskOptions } from './simulated/shared-disk-state.ts';
 export { SimulatedWorld, type SimulatedWorldOptions, simulatedPlatform } from './simulated/world.ts';
-export { SingleFlight } from './single-flight.ts';
-export { finishSteps, type MaybeSteps, type Steps, type Task, wait } from './steps.ts';
 export { ThreadPool, threadPool } from './thread-pool.ts';
 export { type ClientAuth, type ClientTls, certificateClock, type PeerCertificate, type ServerTls, type TlsVersion } from './tls.ts';
-export { TokenBucket } from './token-bucket.ts';
-export { InvalidInputError, UnavailableError, UserError } from './user-error.ts';
 export { programVersion } from './version.ts';

@@ -1,4 +1,4 @@
-import { isError } from './built-in-types.ts';
+import { isError } from '#util';
 
 /** A failed network operation. `code` is the error code of the operating system, such as ECONNREFUSED, ECONNRESET or ETIMEDOUT. */
 export class NetworkError extends Error {

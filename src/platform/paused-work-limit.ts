@@ -1,5 +1,5 @@
+import { Semaphore } from '#util';
 import type { Scheduler } from './scheduler.ts';
-import { Semaphore } from './semaphore.ts';
 
 /** Allow two at a time, so that one long piece of work does not delay all others. */
 const maxPausedCount = 2;

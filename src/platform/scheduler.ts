@@ -1,4 +1,4 @@
-import type { Task } from './steps.ts';
+import type { Task } from '#util';
 
 /** Time in milliseconds that all work together may take in one tick of the event loop. */
 const tickBudgetMs = 4;

@@ -1,6 +1,5 @@
-import { getOrInsert } from './get-or-insert.ts';
+import { getOrInsert, Semaphore } from '#util';
 import { performance } from './node/optimizations/real-timers.ts';
-import { Semaphore } from './semaphore.ts';
 
 /** Work that can occupy a thread for long. Each kind has its own queue, so a hanging NAS or a replay does not stop the others. */
 export type PoolWork = 'read' | 'cached read' | 'removal' | 'bucket' | 'key derivation' | 'lookup';

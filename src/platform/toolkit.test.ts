@@ -1,20 +1,7 @@
 import { AssertionError } from 'node:assert/strict';
 import { expect, test, vi } from 'vitest';
-import {
-  Backoff,
-  BoundedMap,
-  background,
-  backoffMs,
-  InFlight,
-  ignoreError,
-  resultWithin,
-  retry,
-  Semaphore,
-  SimulatedWorld,
-  silentLogger,
-  sleep,
-  TokenBucket,
-} from './index.ts';
+import { BoundedMap, InFlight, Semaphore, TokenBucket } from '#util';
+import { Backoff, background, backoffMs, ignoreError, resultWithin, retry, SimulatedWorld, silentLogger, sleep } from './index.ts';
 
 const world = new SimulatedWorld({ seed: 'toolkit' });
 const { clock } = world.node('host').platform;

@@ -1,5 +1,5 @@
 import { AssertionError } from 'node:assert/strict';
-import { isError } from '#platform/built-in-types.ts';
+import { isError } from '#util';
 
 /** Code, retriable flag and default message of a Kafka error. */
 interface ErrorEntry {

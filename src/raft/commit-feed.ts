@@ -1,6 +1,7 @@
-import { type Clock, type Logger, type Steps, type Task, wait } from '#platform';
+import type { Clock, Logger } from '#platform';
 import { batchesIn, type RecordBatch } from '#protocol';
 import type { Log } from '#storage';
+import { type Steps, type Task, wait } from '#util';
 import type { SnapshotContent } from './snapshot-store.ts';
 
 /** A committed batch of metadata records. */

@@ -1,5 +1,6 @@
-import { type Address, isSameAddress, TokenBucket } from '#platform';
+import { type Address, isSameAddress } from '#platform';
 import type { ErrorName } from '#protocol';
+import { TokenBucket } from '#util';
 import type { ClusterFormation } from './formation.ts';
 import type { NodeView } from './state.ts';
 import type { ElectionRequest, RaftResponse, ResponseBase } from './types.ts';

@@ -2,15 +2,12 @@ import {
   type Address,
   type Clock,
   type Disk,
-  DurationHistogram,
   formatAddress,
   ignoreError,
-  isError,
   isSameAddress,
   type Logger,
   NetworkError,
   type Platform,
-  Semaphore,
   sleep,
   type Timer,
 } from '#platform';
@@ -26,6 +23,7 @@ import type { UpdateRaftVoterRequest, UpdateRaftVoterResponseInput } from '#prot
 import type { VoteRequest, VoteResponseInput } from '#protocol/apis/vote.ts';
 import { assertOffsetsInOrder, type Log, type LogDirectory, NoSpaceError } from '#storage';
 import type { Peer, PeerClient } from '#transport';
+import { DurationHistogram, isError, Semaphore } from '#util';
 import { ClusterMismatchError } from './cluster-mismatch-error.ts';
 import { CommitFeed, type CommittedRecords, type RaftListener } from './commit-feed.ts';
 import { readBatchInfos } from './control-records.ts';

@@ -1,5 +1,6 @@
-import { type Clock, type Disk, DiskError, finishSteps, InFlight, type Logger, readLargeFile, type Steps } from '#platform';
+import { type Clock, type Disk, DiskError, type Logger, readLargeFile } from '#platform';
 import { batchesIn, buildRecordBatch, KafkaError, type RecordBatch } from '#protocol';
+import { finishSteps, InFlight, type Steps } from '#util';
 import { buildRaftBatch, encodeControlRecord, readControlBatch, snapshotFooter, snapshotHeader } from './control-records.ts';
 import type { SnapshotId, Voter } from './types.ts';
 

@@ -1,6 +1,7 @@
-import { type Clock, getOrInsert, type Logger } from '#platform';
+import type { Clock, Logger } from '#platform';
 import { type ErrorName, KafkaError } from '#protocol';
 import type { AlterPartitionRequestInput, AlterPartitionResponse } from '#protocol/apis/alter-partition.ts';
+import { getOrInsert } from '#util';
 import { ControllerUpdates } from './controller-updates.ts';
 import type { IsrProposal } from './isr-state.ts';
 import type { Partition } from './partition.ts';

@@ -1,5 +1,5 @@
 import type { MetadataDelta, MetadataImage, PartitionImage, TopicImage } from '#metadata';
-import { type Clock, InFlight, ignoreError, type Logger } from '#platform';
+import { type Clock, ignoreError, type Logger } from '#platform';
 import { KafkaError } from '#protocol';
 import {
   type AcceptedDamage,
@@ -11,6 +11,7 @@ import {
   type ReplicaLog,
   summarizeLog,
 } from '#storage';
+import { InFlight } from '#util';
 import { replicaKey } from './local-partitions.ts';
 
 /** Name of the metadata log. Its directory is in the same data directory as those of the topic partitions. */

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import type { MetadataImage, PartitionImage } from '#metadata';
-import { listFirst } from '#notation';
-import { Backoff, backoffs, type Clock, ignoreError, type Logger, LogLimiter, Semaphore } from '#platform';
+import { Backoff, backoffs, type Clock, ignoreError, type Logger, LogLimiter } from '#platform';
 import { KafkaError } from '#protocol';
 import {
   type Copy,
@@ -17,6 +16,8 @@ import {
   readCopy,
   verifyCopy,
 } from '#storage';
+import { listFirst } from '#text';
+import { Semaphore } from '#util';
 import type { LocalPartitions } from './local-partitions.ts';
 
 /** Limits the memory of one repair. Larger damage takes several rewrites of its segment. */

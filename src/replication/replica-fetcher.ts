@@ -1,8 +1,9 @@
 import { AssertionError } from 'node:assert/strict';
-import { awaitLater, backoffMs, backoffs, type Clock, type Logger, NetworkError, sleep, type Timer } from '#platform';
+import { backoffMs, backoffs, type Clock, type Logger, NetworkError, sleep, type Timer } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import type { FetchRequestInput, FetchResponse } from '#protocol/apis/fetch.ts';
 import { CorruptLogError, LogStartWithinBatchError, NoSpaceError, OffsetGapError } from '#storage';
+import { awaitLater } from '#util';
 import { type FetchPosition, FetchSession } from './fetch-session.ts';
 import { CommittedRecordsMissingError, type FetchedRecords, type Follower } from './follower.ts';
 import type { LogChanges } from './log-changes.ts';

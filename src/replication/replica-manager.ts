@@ -10,13 +10,14 @@ import {
   type ReportedLog,
   type TopicImage,
 } from '#metadata';
-import { listFirst } from '#notation';
-import { backoffMs, backoffs, getOrInsert, LogLimiter, Semaphore, sleep, type Timer } from '#platform';
+import { backoffMs, backoffs, LogLimiter, sleep, type Timer } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import type { AlterPartitionRequestInput, AlterPartitionResponse } from '#protocol/apis/alter-partition.ts';
 import type { AssignReplicasToDirsRequestInput, AssignReplicasToDirsResponse } from '#protocol/apis/assign-replicas-to-dirs.ts';
 import type { FetchRequestInput, FetchResponse } from '#protocol/apis/fetch.ts';
 import { CorruptLogError, NoSpaceError, PartitionNameError } from '#storage';
+import { listFirst } from '#text';
+import { getOrInsert, Semaphore } from '#util';
 import { DirectoryAssignments, mayReplaceCorruptLog } from './directory-assignments.ts';
 import { CommittedRecordsMissingError } from './follower.ts';
 import { HighWatermarkHold } from './high-watermark-hold.ts';

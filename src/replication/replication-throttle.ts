@@ -1,4 +1,4 @@
-import { TokenBucket } from '#platform';
+import { TokenBucket } from '#util';
 import type { Partition } from './partition.ts';
 
 /** The throttled replicas of this broker, and the maximum rate of their replication. */

@@ -1,6 +1,6 @@
-import { awaitLater } from '#platform';
 import { KafkaError, type RecordBatch } from '#protocol';
 import type { ReplicaLog } from '#storage';
+import { awaitLater } from '#util';
 
 /** Asks the transaction coordinator whether a partition was added to a transaction (KIP-890). */
 export interface TransactionVerification {

@@ -1,14 +1,4 @@
-import {
-  type Address,
-  BoundedMap,
-  InFlight,
-  ignoreError,
-  isIpAddress,
-  isSameAddress,
-  type Logger,
-  LogLimiter,
-  type PeerCertificate,
-} from '#platform';
+import { type Address, ignoreError, isIpAddress, isSameAddress, type Logger, LogLimiter, type PeerCertificate } from '#platform';
 import { brokerMechanism, KafkaError } from '#protocol';
 import {
   type AddressError,
@@ -20,6 +10,7 @@ import {
   usesSasl,
   usesTls,
 } from '#transport';
+import { BoundedMap, InFlight } from '#util';
 import {
   type AssertedIdentity,
   type BrokerName,

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { tryParseJson } from '#notation';
 import type { Address } from '#platform';
 import { brokerMechanism, KafkaError } from '#protocol';
+import { tryParseJson } from '#text';
 import type { JoinRequest, JoinResponse } from './certificates/admission.ts';
 
 /** The id and the advertised address of a broker. */

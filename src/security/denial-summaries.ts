@@ -1,4 +1,5 @@
-import { type Clock, getOrInsert, type Timer } from '#platform';
+import type { Clock, Timer } from '#platform';
+import { getOrInsert } from '#util';
 
 const tickMs = 1_000;
 /** While a denial repeats, the time between its summaries doubles up to this number of seconds. */

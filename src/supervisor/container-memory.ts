@@ -1,5 +1,6 @@
 import type { ConfigTexts } from '#metadata';
-import { containerMemoryBytes, InvalidInputError, minBrokerMemoryBytes } from '#platform';
+import { containerMemoryBytes, minBrokerMemoryBytes } from '#platform';
+import { InvalidInputError } from '#util';
 
 const MiB = 1024 * 1024;
 /** Memory for the process of `up` itself. */

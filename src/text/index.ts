@@ -56,4 +56,5 @@ export {
   showHeader,
   toHex,
 } from './show-bytes.ts';
+export { findSimilarNames } from './similar-names.ts';
 export { datetimeExamples, parseDatetime, parseTime } from './time.ts';

@@ -1,4 +1,5 @@
-import { BoundedMap, queueMicrotask, type Scheduler } from '#platform';
+import { queueMicrotask, type Scheduler } from '#platform';
+import { BoundedMap } from '#util';
 
 /** Reservations above this size are large: they must leave a quarter of the account free for smaller ones. */
 const largeReservationBytes = 1.5 * 1024 * 1024;

@@ -1,4 +1,5 @@
-import { BoundedMap, type Clock, formatAddress, type Logger, LogLimiter, type NetworkError, SecurityError } from '#platform';
+import { type Clock, formatAddress, type Logger, LogLimiter, type NetworkError, SecurityError } from '#platform';
+import { BoundedMap } from '#util';
 import { AddressError, type Peer, unknownHostAdvice } from './peer.ts';
 
 /** A problem that has not occurred again for this long is over, or no longer matters. */

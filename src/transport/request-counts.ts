@@ -1,4 +1,4 @@
-import { shortText } from '#platform';
+import { shortText } from '#util';
 
 /** Counts the requests of a client connection. Each request costs one update of a map. */
 export class RequestCounts {

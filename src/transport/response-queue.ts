@@ -1,4 +1,4 @@
-import { isBytes } from '#platform';
+import { isBytes } from '#util';
 import type { FramePart, RawResponse } from './client-connection.ts';
 import type { MemoryAccount } from './memory-account.ts';
 

@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import type { BackupStatus } from '#admin';
 import { mainFile, Program } from '#cli/testing.ts';
 import { runInProcess } from '#cli/testing-in-process.ts';
-import type { BackupStatus } from '#client';
 import { codeBlocksOf, hasShellCommands } from '../support/pages.ts';
 import { Cluster, eventually } from './cluster.ts';
 

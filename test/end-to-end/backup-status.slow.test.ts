@@ -1,8 +1,8 @@
 /** Follows the state of a backup through an outage, a new controller and a lost object, everywhere that an operator can see it. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { BackupStatus } from '#admin';
 import { defaultBucketLimits } from '#bucket';
 import { runInProcess } from '#cli/testing-in-process.ts';
-import type { BackupStatus } from '#client';
 import { createClient } from '#http/client/index.ts';
 import { MemoryObjectStore, ObjectStoreError } from '#platform';
 import { BrokersInProcess } from '../support/brokers-in-process.ts';

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { commitAsNonMember } from '#admin';
 import { runMainInTerminal } from '#cli/testing.ts';
-import { CopyRejected, commitAsNonMember, committedOffsets, ExactCopy, type KnownTopic, RemoteCluster, readMetadata } from '#client';
+import { CopyRejected, committedOffsets, ExactCopy, type KnownTopic, RemoteCluster, readMetadata } from '#client';
 import { nodePlatform, silentLogger } from '#platform';
 import { BrokerClient } from '#transport';
 import { Cluster, runCommand } from './cluster.ts';

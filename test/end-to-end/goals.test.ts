@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { alterGoals, readGoalProgress } from '#client';
+import { alterGoals, readGoalProgress } from '#admin';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { BrokersInProcess } from '../support/brokers-in-process.ts';
 

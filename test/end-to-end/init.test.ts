@@ -1,18 +1,15 @@
 import { Kafka, logLevel } from 'kafkajs';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { describeSettings, removeAcls, removeCredential, toAclFilters } from '#admin';
 import { Broker } from '#broker';
 import {
   alterSettings,
   type Cluster,
   ClusterWithTimeouts,
   deleteRecordsBefore,
-  describeSettings,
   findOffsetsOrThrow,
   latestTimestamp,
-  removeAcls,
-  removeCredential,
   scanTopic,
-  toAclFilters,
 } from '#client';
 import { startCluster } from '#embed';
 import { createHttpListener } from '#http';

@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { commitAsNonMember, describeTopics } from '#admin';
 import { withCluster } from '#cli/common/with-cluster.ts';
 import { runInProcess } from '#cli/testing-in-process.ts';
-import { commitAsNonMember, describeTopics } from '#client';
 import { buildRecordBatch } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { offsetForLeaderEpoch } from '#protocol/apis/offset-for-leader-epoch.ts';

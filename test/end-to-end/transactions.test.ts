@@ -1,7 +1,8 @@
 /** The routes and commands for transactions, with kafkajs and transactions that really hang. */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { abortHangingTransaction, abortTransaction, findHangingTransactions } from '#admin';
 import { runInProcess } from '#cli/testing-in-process.ts';
-import { abortHangingTransaction, abortTransaction, type Cluster, ClusterWithTimeouts, findHangingTransactions } from '#client';
+import { type Cluster, ClusterWithTimeouts } from '#client';
 import { createClient, type KafkaHttp } from '#http/client/index.ts';
 import { BrokersInProcess } from '../support/brokers-in-process.ts';
 import { openTransaction, writeUnverified } from '../support/transactions.ts';

@@ -1,3 +1,4 @@
+import { type Cluster, createRequestError, sendToController } from '#client';
 import { decodeAcl } from '#metadata';
 import {
   aclOperationCodes,
@@ -11,9 +12,6 @@ import { createAcls } from '#protocol/apis/create-acls.ts';
 import { deleteAcls } from '#protocol/apis/delete-acls.ts';
 import { describeAcls } from '#protocol/apis/describe-acls.ts';
 import { type Acl, type AclResource, type AclRule, toAclCreation, toUserPrincipal } from '#security';
-import { sendToController } from '../admin/controller.ts';
-import { createRequestError } from '../admin/request-error.ts';
-import type { Cluster } from '../cluster.ts';
 
 /**
  * Codes in ACL filters: ANY for a resource type, pattern type, operation or permission, and MATCH for all patterns that apply to a name.

@@ -3,14 +3,11 @@
  * the cluster records which were applied. If a recorded user or ACL is missing, someone has removed it, and it is not created again.
  */
 import { createHash } from 'node:crypto';
+import { type Cluster, createRequestError, sendToController, settingsOwnerCodes } from '#client';
 import { type InitConfigName, type MetadataImage, minScramIterations, readConfig, type ScramMechanism } from '#metadata';
 import type { Random } from '#platform';
 import { configOperationCodes, incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
 import { type Acl, aclKey, hasOtherPassword } from '#security';
-import { sendToController } from '../admin/controller.ts';
-import { createRequestError } from '../admin/request-error.ts';
-import { settingsOwnerCodes } from '../admin/settings.ts';
-import type { Cluster } from '../cluster.ts';
 import { addAcls } from './acls.ts';
 import { scramMechanisms, setPassword } from './users.ts';
 

@@ -1,8 +1,6 @@
+import { type Cluster, createRequestError, sendToController } from '#client';
 import { alterClientQuotas } from '#protocol/apis/alter-client-quotas.ts';
 import { describeClientQuotas } from '#protocol/apis/describe-client-quotas.ts';
-import { sendToController } from '../admin/controller.ts';
-import { createRequestError } from '../admin/request-error.ts';
-import type { Cluster } from '../cluster.ts';
 
 /**
  * The user, client id or IP address that a quota applies to. If the name is null, this is the default quota for all users, client ids or IP

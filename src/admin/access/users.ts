@@ -1,11 +1,9 @@
+import { type Cluster, createRequestError, sendToController } from '#client';
 import { markAsSharedPassword, type ScramMechanism, scramSaltBytes } from '#metadata';
 import type { Random } from '#platform';
 import { alterUserScramCredentials } from '#protocol/apis/alter-user-scram-credentials.ts';
 import { describeUserScramCredentials } from '#protocol/apis/describe-user-scram-credentials.ts';
 import { createScramUpsertion } from '#security';
-import { sendToController } from '../admin/controller.ts';
-import { createRequestError } from '../admin/request-error.ts';
-import type { Cluster } from '../cluster.ts';
 
 /** The SCRAM mechanisms. The index plus one is Kafka's code. */
 export const scramMechanisms: readonly ScramMechanism[] = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];

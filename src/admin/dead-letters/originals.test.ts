@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { FakeCluster } from '../testing.ts';
+import { FakeCluster } from '#client/testing.ts';
 import { Originals } from './originals.ts';
 
 test('a dead letter is never resent to an internal topic', async () => {

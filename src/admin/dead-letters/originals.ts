@@ -1,16 +1,20 @@
-import { keptPartition, originOfDeadLetter } from '#notation';
-import { BoundedMap } from '#platform';
+import {
+  type Cluster,
+  decodeBatches,
+  isRetriableFailure,
+  type KnownTopic,
+  partitionForRecordKey,
+  type ReadBatch,
+  readMetadata,
+  readPartition,
+  shareGroupOffsets,
+  withRetry,
+} from '#client';
 import { KafkaError, type LogRecord, type RecordInput } from '#protocol';
-import { describeSettings } from '../admin/describe-settings.ts';
-import { isSystemTopic } from '../admin/list-topics.ts';
-import type { Cluster } from '../cluster.ts';
-import { decodeBatches, type ReadBatch } from '../committed-records.ts';
-import type { KnownTopic } from '../metadata.ts';
-import { partitionForRecordKey } from '../partitioner.ts';
-import { readMetadata } from '../read-metadata.ts';
-import { readPartition } from '../reader/partition-reader.ts';
-import { isRetriableFailure, withRetry } from '../retry.ts';
-import { shareGroupOffsets } from '../share/share-offsets.ts';
+import { keptPartition, originOfDeadLetter } from '#text';
+import { BoundedMap } from '#util';
+import { describeSettings } from '../describe-settings.ts';
+import { isSystemTopic } from '../list-topics.ts';
 import type { Span } from './offset-set.ts';
 
 const readBytes = 256 * 1024;

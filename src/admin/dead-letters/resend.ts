@@ -1,13 +1,18 @@
-import { resendGroupOf } from '#notation';
-import { BoundedMap } from '#platform';
+import {
+  type Cluster,
+  committedOffsets,
+  createWriter,
+  earliestTimestamp,
+  estimateRecordSize,
+  findOffsetsOrThrow,
+  type KnownTopic,
+  latestTimestamp,
+  type PartitionWriter,
+} from '#client';
 import { type ErrorName, KafkaError } from '#protocol';
-import type { Cluster } from '../cluster.ts';
-import { committedOffsets } from '../groups/offsets.ts';
+import { resendGroupOf } from '#text';
+import { BoundedMap } from '#util';
 import { commitAsNonMember } from '../groups/reset.ts';
-import { earliestTimestamp, findOffsetsOrThrow, latestTimestamp } from '../list-offsets.ts';
-import type { KnownTopic } from '../metadata.ts';
-import { createWriter, type PartitionWriter } from '../producer/partition-writer.ts';
-import { estimateRecordSize } from '../producer/record-size.ts';
 import { OffsetSet, type Span } from './offset-set.ts';
 import { type Original, Originals, type Refusal, readSpan } from './originals.ts';
 

@@ -1,8 +1,7 @@
-import { getOrInsert, UnavailableError } from '#platform';
+import { decodeRecord, RecordDecoder, type RecordSchemas, type SchemaAccess } from '#client';
 import type { LogRecord } from '#protocol';
 import { mergeTypes, type ParsedSchema, type RecordPart, type ValueType } from '#schemas';
-import { decodeRecord, type RecordSchemas } from '../schemas/decode-record.ts';
-import { RecordDecoder, type SchemaAccess } from '../schemas/record-decoder.ts';
+import { getOrInsert, UnavailableError } from '#util';
 import type { ExportedRecord, PartTypes, TypedPart } from './table.ts';
 
 /** Decodes the records of an export, and finds the types of its columns. Methods throw UserError if the registry fails. */

@@ -1,4 +1,4 @@
-import { jsonOfPart } from '#notation';
+import { jsonOfPart } from '#text';
 import type { RowEncoder, StructCell } from './cells.ts';
 import { createEncoder, type ExportFormat } from './formats.ts';
 import { type ExportedRecord, type PartTypes, Table } from './table.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { finishSteps } from '#platform';
 import type { LogRecord } from '#protocol';
 import { mergeTypes, parseSchema, type SchemaType, type ValueType } from '#schemas';
+import { finishSteps } from '#util';
 import { Table } from './table.ts';
 
 const typeOf = (type: SchemaType, schema: unknown) =>

@@ -1,9 +1,9 @@
 import { isUtf8 } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
-import type { DecodedPart } from '#notation';
-import { getOrInsert } from '#platform';
 import type { LogRecord } from '#protocol';
 import { formatPath, mergeTypes, PayloadError, parsePayloadJson, type ValueType } from '#schemas';
+import type { DecodedPart } from '#text';
+import { getOrInsert } from '#util';
 import { type Cell, type StructCell, toCell, toColumnType, type ValuePath } from './cells.ts';
 
 /** A key or value that names a schema, with the type of this schema. */

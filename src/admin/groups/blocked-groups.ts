@@ -1,10 +1,14 @@
-import { findTopics } from '../admin/list-topics.ts';
-import { type Cluster, ClusterWithTimeouts, ifAvailable } from '../cluster.ts';
-import { nameOf } from '../metadata.ts';
-import { describeTransaction } from '../transactions/describe-transactions.ts';
-import { findOpenTransactions } from '../transactions/open-transactions.ts';
+import {
+  type Cluster,
+  ClusterWithTimeouts,
+  compareTopicPartitions,
+  describeTransaction,
+  findOpenTransactions,
+  ifAvailable,
+  nameOf,
+} from '#client';
+import { findTopics } from '../list-topics.ts';
 import { transactionAsJson } from '../transactions/transaction-json.ts';
-import { compareTopicPartitions } from './offsets.ts';
 import { findTopicGroups } from './topic-groups.ts';
 
 /** Start offsets and groups are omitted if they are not available quickly. */

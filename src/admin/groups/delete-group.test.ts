@@ -1,10 +1,8 @@
 import { expect, test } from 'vitest';
+import { commitOffsets, deleteOffsets, describeGroup, UnknownOutcomeError } from '#client';
+import { FakeCluster, idOf } from '#client/testing.ts';
 import { NetworkError } from '#platform';
-import { FakeCluster, idOf } from '../testing.ts';
-import { UnknownOutcomeError } from '../unknown-outcome.ts';
 import { deleteGroup } from './delete-group.ts';
-import { describeGroup } from './describe-groups.ts';
-import { commitOffsets, deleteOffsets } from './offsets.ts';
 
 test('deleteGroup() succeeds if the first response was lost and the retry returns GROUP_ID_NOT_FOUND', async () => {
   const cluster = new FakeCluster();

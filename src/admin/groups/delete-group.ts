@@ -1,10 +1,6 @@
+import { type Cluster, describeGroup, errorOfRetriedRequest, nonEmptyGroupError, sendToCoordinator } from '#client';
 import { errorSentence, KafkaError } from '#protocol';
 import { deleteGroups } from '#protocol/apis/delete-groups.ts';
-import type { Cluster } from '../cluster.ts';
-import { sendToCoordinator } from '../coordinator.ts';
-import { errorOfRetriedRequest } from '../unknown-outcome.ts';
-import { describeGroup } from './describe-groups.ts';
-import { nonEmptyGroupError } from './non-empty-group.ts';
 
 /**
  * Deletes a consumer group and its committed offsets.

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test, vi } from 'vitest';
-import { FakeCluster } from '../testing.ts';
+import { FakeCluster } from '#client/testing.ts';
 import { applyOffsetReset, listPartitionsInScope, planReset, type ResetTarget } from './reset.ts';
 
 let cluster: FakeCluster;

@@ -1,12 +1,22 @@
+import {
+  alterShareOffsets,
+  type Cluster,
+  commitOffsets,
+  committedOffsets,
+  compareTopicPartitions,
+  type DescribedGroup,
+  describeGroup,
+  earliestTimestamp,
+  findOffsetsAtTime,
+  findOffsetsOrThrow,
+  latestTimestamp,
+  nameOf,
+  nonEmptyGroupError,
+  readMetadata,
+  shareGroupOffsets,
+  type TopicPartition,
+} from '#client';
 import { errorSentence, KafkaError } from '#protocol';
-import type { Cluster } from '../cluster.ts';
-import { earliestTimestamp, findOffsetsAtTime, findOffsetsOrThrow, latestTimestamp } from '../list-offsets.ts';
-import { nameOf, type TopicPartition } from '../metadata.ts';
-import { readMetadata } from '../read-metadata.ts';
-import { alterShareOffsets, shareGroupOffsets } from '../share/share-offsets.ts';
-import { type DescribedGroup, describeGroup } from './describe-groups.ts';
-import { nonEmptyGroupError } from './non-empty-group.ts';
-import { commitOffsets, committedOffsets, compareTopicPartitions } from './offsets.ts';
 
 /** Offsets to which a group is reset. */
 export type ResetTarget =

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { describeGroupWithLag } from '../groups/overview.ts';
-import { applyOffsetReset, planReset } from '../groups/reset.ts';
-import { FakeCluster } from '../testing.ts';
+import { describeGroupWithLag } from '#client';
+import { FakeCluster } from '#client/testing.ts';
+import { applyOffsetReset, planReset } from './reset.ts';
 
 const partition = { topic: 'orders', partition: 1 };
 

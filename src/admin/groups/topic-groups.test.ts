@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { FakeCluster, idOf } from '../testing.ts';
+import { FakeCluster, idOf } from '#client/testing.ts';
 import { findTopicGroups } from './topic-groups.ts';
 
 const topic = { name: 'orders', id: idOf('orders'), partitions: 1 };

@@ -1,11 +1,15 @@
+import {
+  askCoordinators,
+  type Cluster,
+  describeGroupsOf,
+  type GroupState,
+  listGroupStates,
+  type TopicPartition,
+  throwIfRetriable,
+  withRetry,
+} from '#client';
 import { describeShareGroupOffsets } from '#protocol/apis/describe-share-group-offsets.ts';
 import { offsetFetch } from '#protocol/apis/offset-fetch.ts';
-import type { Cluster } from '../cluster.ts';
-import type { TopicPartition } from '../metadata.ts';
-import { withRetry } from '../retry.ts';
-import { describeGroupsOf } from './describe-groups.ts';
-import { askCoordinators, type GroupState, listGroupStates } from './list-groups.ts';
-import { throwIfRetriable } from './offsets-of-groups.ts';
 
 /** A group that reads a topic. */
 export interface TopicGroup extends GroupState {

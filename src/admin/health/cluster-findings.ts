@@ -1,6 +1,6 @@
 import { describeKind, type Problem } from '#metadata';
-import { formatBrokerIds, listFirst, pluralize } from '#notation';
-import { commandLine } from '#platform/command-line.ts';
+import { formatBrokerIds, listFirst, pluralize } from '#text';
+import { commandLine } from '#util';
 import { directoryFindings } from './disk-findings.ts';
 import type { Finding } from './finding.ts';
 import type { BrokerReachability, InspectedCluster, OpenGoals } from './inspect-cluster.ts';

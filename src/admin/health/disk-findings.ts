@@ -1,4 +1,4 @@
-import { formatBytes } from '#notation';
+import { formatBytes } from '#text';
 import type { Finding } from './finding.ts';
 import type { DirectoryStatus } from './inspect-cluster.ts';
 

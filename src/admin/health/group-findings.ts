@@ -1,9 +1,6 @@
-import { pluralize } from '#notation';
-import { escapeControlCharacters } from '#platform';
-import { type Cluster, ClusterWithTimeouts } from '../cluster.ts';
-import { findGroupsBehind } from '../diagnosis/diagnosed-groups.ts';
-import type { LagCause } from '../diagnosis/facts.ts';
-import { listReachableGroups } from '../groups/list-groups.ts';
+import { type Cluster, ClusterWithTimeouts, findGroupsBehind, type LagCause, listReachableGroups } from '#client';
+import { pluralize } from '#text';
+import { escapeControlCharacters } from '#util';
 import { type Finding, notChecked } from './finding.ts';
 
 const maxListedGroups = 10;

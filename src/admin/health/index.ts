@@ -1,9 +1,10 @@
 /** The findings of `doctor`: the health verdict, and the checks that need a client or take too long for a broker. */
-import { formatDuration } from '#notation';
+
+import { type Cluster, ClusterWithTimeouts, ifAvailable } from '#client';
 import type { Address } from '#platform';
-import { readBackupStatus } from '../admin/backup.ts';
-import { findPeerWarnings } from '../admin/peer-warnings.ts';
-import { type Cluster, ClusterWithTimeouts, ifAvailable } from '../cluster.ts';
+import { formatDuration } from '#text';
+import { readBackupStatus } from '../backup.ts';
+import { findPeerWarnings } from '../peer-warnings.ts';
 import { certificateFindings } from './certificate-findings.ts';
 import { clockFindings, minimumSkewMs } from './clock-findings.ts';
 import { clusterFindings, withVerdict } from './cluster-findings.ts';

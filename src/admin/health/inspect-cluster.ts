@@ -1,3 +1,4 @@
+import { type Cluster, ClusterWithTimeouts, ifAvailable, maxSinceFetchMs, metadataTopic, nameOf, readTopicSettings } from '#client';
 import { type Layout, PartitionHealth } from '#metadata';
 import { type Address, formatAddress, NetworkError, programVersion, securityErrorOf, sleep } from '#platform';
 import { KafkaError, type ResponseOf } from '#protocol';
@@ -7,12 +8,8 @@ import { describeQuorum } from '#protocol/apis/describe-quorum.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
 import { describeClusterGoals } from '#protocol/extensions/cluster-goals.ts';
 import type { QuarantineItem } from '#storage';
-import { describeBrokers } from '../admin/brokers.ts';
-import { type GoalProgress, readGoalProgress } from '../admin/goals.ts';
-import { maxSinceFetchMs, metadataTopic } from '../admin/quorum.ts';
-import { readTopicSettings } from '../admin/settings.ts';
-import { type Cluster, ClusterWithTimeouts, ifAvailable } from '../cluster.ts';
-import { nameOf } from '../metadata.ts';
+import { describeBrokers } from '../brokers.ts';
+import { type GoalProgress, readGoalProgress } from '../goals.ts';
 
 const brokerTimeoutMs = 3_000;
 /** How long voters need to find a newly elected leader and fetch from it. */

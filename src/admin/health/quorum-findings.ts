@@ -1,6 +1,6 @@
+import { maxSinceFetchMs } from '#client';
 import { adviseOnVoters, countSpareVoters } from '#metadata';
-import { formatBrokerIds, pluralize } from '#notation';
-import { maxSinceFetchMs } from '../admin/quorum.ts';
+import { formatBrokerIds, pluralize } from '#text';
 import type { Finding } from './finding.ts';
 import type { VoterStatus } from './inspect-cluster.ts';
 

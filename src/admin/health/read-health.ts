@@ -1,8 +1,7 @@
+import { type Cluster, maxSinceFetchMs } from '#client';
 import { adviceOnDisk, judgeCluster, judgeLayout, mergeProblems, type Problem } from '#metadata';
 import { KafkaError } from '#protocol';
 import { describeHealth } from '#protocol/extensions/describe-health.ts';
-import { maxSinceFetchMs } from '../admin/quorum.ts';
-import type { Cluster } from '../cluster.ts';
 import { type DirectoryStatus, type InspectedCluster, inspectCluster } from './inspect-cluster.ts';
 
 /** A volume is almost full if its free space is below both limits. Our brokers use the same limits. */

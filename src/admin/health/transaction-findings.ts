@@ -1,5 +1,4 @@
-import { type Cluster, ClusterWithTimeouts } from '../cluster.ts';
-import { nameOf } from '../metadata.ts';
+import { type Cluster, ClusterWithTimeouts, nameOf } from '#client';
 import type { TransactionStart } from '../transactions/abort-transaction.ts';
 import { findHangingTransactions } from '../transactions/hanging-transactions.ts';
 import { hangingTransactionAsJson } from '../transactions/transaction-json.ts';

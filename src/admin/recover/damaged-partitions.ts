@@ -1,10 +1,8 @@
+import { type Cluster, readMetadata, withRetry } from '#client';
 import { KafkaError } from '#protocol';
 import { describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
 import type { OffsetRange } from '#storage';
-import type { DescribedTopic } from '../admin/describe-topics.ts';
-import type { Cluster } from '../cluster.ts';
-import { readMetadata } from '../read-metadata.ts';
-import { withRetry } from '../retry.ts';
+import type { DescribedTopic } from '../describe-topics.ts';
 import type { OfflinePartition } from './offline-partition.ts';
 
 /** The damaged offsets of a partition that its leader has not repaired. */

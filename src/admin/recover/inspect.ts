@@ -1,12 +1,7 @@
+import { type Cluster, committedOffsetsOfGroups, isRetriableFailure, listReachableGroups, nameOf, readMetadata, withRetry } from '#client';
 import { errorSentence, KafkaError } from '#protocol';
 import { describeReplicas } from '#protocol/extensions/offline-partitions.ts';
-import type { DescribedTopic } from '../admin/describe-topics.ts';
-import type { Cluster } from '../cluster.ts';
-import { listReachableGroups } from '../groups/list-groups.ts';
-import { committedOffsetsOfGroups } from '../groups/offsets-of-groups.ts';
-import { nameOf } from '../metadata.ts';
-import { readMetadata } from '../read-metadata.ts';
-import { isRetriableFailure, withRetry } from '../retry.ts';
+import type { DescribedTopic } from '../describe-topics.ts';
 import type { OfflinePartition, Replica } from './offline-partition.ts';
 
 /** Timeout of requests for which a broker reads whole logs. */

@@ -1,8 +1,8 @@
+import type { Cluster } from '#client';
 import type { ErrorName } from '#protocol';
 import { giveUpRange } from '#protocol/extensions/damaged-ranges.ts';
 import { electDesignatedLeaders, salvageReplica } from '#protocol/extensions/offline-partitions.ts';
-import type { DescribedTopic } from '../admin/describe-topics.ts';
-import type { Cluster } from '../cluster.ts';
+import type { DescribedTopic } from '../describe-topics.ts';
 import { type DamagePlan, inspectDamagedPartitions } from './damaged-partitions.ts';
 import { inspectOfflinePartitions, logScanTimeoutMs, partitionsPerRequest } from './inspect.ts';
 import { type Election, type Plan, planRecovery } from './plan.ts';

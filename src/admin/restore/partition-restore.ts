@@ -1,10 +1,7 @@
 import type { RestoredPartition, RestorePoint } from '#bucket';
+import { type Cluster, findLeader, type KnownTopic, refreshLeaders, withRetry } from '#client';
 import { batchesIn, buildEmptyBatch, errorSentence, KafkaError, maxOffset, minOffset, RecordBatch, type ResponseOf } from '#protocol';
 import { restoreLimits, restoreRecords } from '#protocol/extensions/restore-records.ts';
-import type { Cluster } from '../cluster.ts';
-import { findLeader, refreshLeaders } from '../leaders.ts';
-import type { KnownTopic } from '../metadata.ts';
-import { withRetry } from '../retry.ts';
 
 const commitTimeoutMs = 10_000;
 const responseTimeoutMs = 30_000;

@@ -1,13 +1,18 @@
+import {
+  addPartitions,
+  alterSettings,
+  type Cluster,
+  createTopic,
+  findOffsetsOrThrow,
+  type KnownTopic,
+  latestTimestamp,
+  lookUpTopic,
+  readTopicSettings,
+  withRetry,
+} from '#client';
 import { restoreInProgress } from '#metadata';
 import { KafkaError } from '#protocol';
-import { addPartitions, createTopic } from '../admin/change-topics.ts';
-import { describeSettings } from '../admin/describe-settings.ts';
-import { alterSettings, readTopicSettings } from '../admin/settings.ts';
-import type { Cluster } from '../cluster.ts';
-import { lookUpTopic } from '../leaders.ts';
-import { findOffsetsOrThrow, latestTimestamp } from '../list-offsets.ts';
-import type { KnownTopic } from '../metadata.ts';
-import { withRetry } from '../retry.ts';
+import { describeSettings } from '../describe-settings.ts';
 import { sendRestoredRecords } from './partition-restore.ts';
 
 /**

@@ -1,15 +1,12 @@
 /** Brings one topic of a restore point back into a running cluster. */
 
 import type { RestoredPartition, RestorePoint } from '#bucket';
+import { type Cluster, deleteRecordsBefore, readMetadata, readTopicSettings } from '#client';
 import { managedByRegistry, replicationFactorOf, restoreInProgress, type TopicImage } from '#metadata';
-import { formatBytes, formatSetting, pluralize } from '#notation';
-import { commandLine } from '#platform/command-line.ts';
 import { KafkaError } from '#protocol';
-import { deleteRecordsBefore } from '../admin/change-topics.ts';
-import { isSystemTopic } from '../admin/list-topics.ts';
-import { readTopicSettings } from '../admin/settings.ts';
-import type { Cluster } from '../cluster.ts';
-import { readMetadata } from '../read-metadata.ts';
+import { formatBytes, formatSetting, pluralize } from '#text';
+import { commandLine } from '#util';
+import { isSystemTopic } from '../list-topics.ts';
 import { restorePartition } from './partition-restore.ts';
 import { readRestoreId, reserveTopic, setRestoreId, type TopicLayout } from './reserve-topic.ts';
 import { commitStoredOffsets, type RestoredGroups, readStoredOffsets } from './restored-offsets.ts';

@@ -1,9 +1,8 @@
 import type { RestorePoint } from '#bucket';
+import type { Cluster, KnownTopic } from '#client';
 import { batchesIn, decodeMessageAt, isRetriable, KafkaError, type LogRecord, readEndTransactionMarker, zeroUuid } from '#protocol';
 import { offsetCommitKey, offsetCommitValue } from '#protocol/stored/offsets.ts';
-import type { Cluster } from '../cluster.ts';
 import { commitAsNonMember } from '../groups/reset.ts';
-import type { KnownTopic } from '../metadata.ts';
 
 /** A committed offset in a restore point. */
 export interface StoredOffset {

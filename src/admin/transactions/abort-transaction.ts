@@ -1,17 +1,25 @@
 /** The two ways to abort a transaction: through its coordinator, or with a marker in one partition if no coordinator runs it. */
+
+import {
+  type Cluster,
+  coordinatorOf,
+  createRequestError,
+  type DescribedTransaction,
+  describeTransaction,
+  describeTransactionsOfProducers,
+  findOpenTransactions,
+  isRetriableFailure,
+  nameOf,
+  sendToTransactionCoordinator,
+  type TopicPartition,
+  UnknownOutcomeError,
+  withRetry,
+} from '#client';
 import { type ErrorName, KafkaError } from '#protocol';
 import { initProducerId } from '#protocol/apis/init-producer-id.ts';
 import { writeTxnMarkers } from '#protocol/apis/write-txn-markers.ts';
 import { findAcls, toAclFilters } from '../access/acls.ts';
-import { createRequestError } from '../admin/request-error.ts';
-import type { Cluster } from '../cluster.ts';
-import { coordinatorOf, sendToTransactionCoordinator } from '../coordinator.ts';
-import { nameOf, type TopicPartition } from '../metadata.ts';
-import { isRetriableFailure, withRetry } from '../retry.ts';
-import { UnknownOutcomeError } from '../unknown-outcome.ts';
-import { type DescribedTransaction, describeTransaction, describeTransactionsOfProducers } from './describe-transactions.ts';
 import { type AttributedTransaction, keepHanging } from './hanging-transactions.ts';
-import { findOpenTransactions } from './open-transactions.ts';
 
 /** The default of transaction.max.timeout.ms. */
 const maxTimeoutMs = 15 * 60_000;

@@ -3,17 +3,27 @@
  * tool suspects only transactions that have been idle for 15 minutes. This code needs no delay, because it reads the partition before and
  * after it asks the coordinators. A coordinator completes a transaction only after the partition has its marker.
  */
+
+import {
+  type Cluster,
+  ClusterWithTimeouts,
+  type DescribedTransaction,
+  describeTransactionsOfProducers,
+  endingStates,
+  findBlockedPartitions,
+  findOffsetsOrThrow,
+  findOpenTransactions,
+  latestTimestamp,
+  nameOf,
+  type OpenTransaction,
+  type PartitionResult,
+  readMetadata,
+  type TopicPartition,
+  withRetry,
+} from '#client';
 import { KafkaError } from '#protocol';
 import { describeTransactions } from '#protocol/apis/describe-transactions.ts';
-import { findTopic } from '../admin/list-topics.ts';
-import { type Cluster, ClusterWithTimeouts } from '../cluster.ts';
-import type { PartitionResult } from '../leaders.ts';
-import { findOffsetsOrThrow, latestTimestamp } from '../list-offsets.ts';
-import { nameOf, type TopicPartition } from '../metadata.ts';
-import { readMetadata } from '../read-metadata.ts';
-import { withRetry } from '../retry.ts';
-import { type DescribedTransaction, describeTransactionsOfProducers, endingStates } from './describe-transactions.ts';
-import { findBlockedPartitions, findOpenTransactions, type OpenTransaction } from './open-transactions.ts';
+import { findTopic } from '../list-topics.ts';
 
 const stateTopic = '__transaction_state';
 /** A partition without a leader must not delay the search in the others. */

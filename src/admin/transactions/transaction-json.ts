@@ -1,6 +1,7 @@
 /** The JSON form of transactions, for HTTP and the command line. */
+
+import { type DescribedTransaction, isOpenTransaction } from '#client';
 import { producerToFence } from './abort-transaction.ts';
-import { type DescribedTransaction, isOpenTransaction } from './describe-transactions.ts';
 import type { AttributedTransaction } from './hanging-transactions.ts';
 
 /** A transaction without its partitions. @param now milliseconds since 1970 */

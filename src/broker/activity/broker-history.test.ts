@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { DurationHistogram } from '#platform';
 import { TopicTraffic } from '#replication';
+import { DurationHistogram } from '#util';
 import { BrokerHistory, maxTopicsWithHistory } from './broker-history.ts';
 import { maxSamples } from './series.ts';
 

@@ -1,8 +1,9 @@
 import { isInternalTopic } from '#metadata';
-import { type BucketCounts, bucketBoundsMs, type Clock, durationQuantile } from '#platform';
+import type { Clock } from '#platform';
 import { type HistoryReport, type Measurement, measurements, type TopicRates } from '#protocol/extensions/broker-report.ts';
 import type { TopicTraffic } from '#replication';
 import { schemasTopic } from '#schemas/model/subjects.ts';
+import { type BucketCounts, bucketBoundsMs, durationQuantile } from '#util';
 import { Series } from './series.ts';
 
 /** The samples of this many topics take 220 KB. */

@@ -1,5 +1,5 @@
-import { bucketBoundsMs } from '#platform';
 import type { ApiLatencies, BrokerMetrics } from '#protocol/extensions/broker-report.ts';
+import { bucketBoundsMs } from '#util';
 import type { RequestSource } from '../requests/request-latencies.ts';
 import type { Telemetry } from '../telemetry.ts';
 import type { BrokerCounters } from './broker-history.ts';

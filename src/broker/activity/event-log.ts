@@ -1,7 +1,8 @@
 import type { BrokerChange, MetadataDelta } from '#metadata';
-import { pluralize } from '#notation';
-import { BoundedMap, type Clock, getOrInsert, shortText } from '#platform';
+import type { Clock } from '#platform';
 import type { ClusterEvent } from '#protocol/extensions/broker-report.ts';
+import { pluralize } from '#text';
+import { BoundedMap, getOrInsert, shortText } from '#util';
 
 const maxEvents = 1_000;
 /** Time for which events are kept after they were last read. */

@@ -1,7 +1,8 @@
 import { nameOf } from '#client/metadata.ts';
-import { BoundedMap, type Clock, IdMap, idKey } from '#platform';
+import type { Clock } from '#platform';
 import type { ThrottledConsumer } from '#protocol/extensions/broker-report.ts';
 import type { GroupHistory, PartitionFacts } from '#protocol/extensions/group-history.ts';
+import { BoundedMap, IdMap, idKey } from '#util';
 import { type Interval, nextFacts, type PartitionSample } from './partition-facts.ts';
 import { Series } from './series.ts';
 

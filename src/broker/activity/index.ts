@@ -1,9 +1,9 @@
 import { emptyImage } from '#metadata';
-import { tryParseJson } from '#notation';
 import { resolveBrokerMemory } from '#platform';
 import { KafkaError } from '#protocol';
 import { type ActivityReports, brokerReport } from '#protocol/extensions/broker-report.ts';
 import { describeGroupHistory } from '#protocol/extensions/group-history.ts';
+import { tryParseJson } from '#text';
 import type { BrokerOptions } from '../broker-options.ts';
 import type { BrokerParts } from '../broker-parts.ts';
 import { handler } from '../requests/handler.ts';

@@ -4,8 +4,9 @@ import { stripLeadingSlash } from '#client/groups/non-empty-group.ts';
 import { nameOf, type TopicPartition } from '#client/metadata.ts';
 import type { GroupSnapshot } from '#coordinators';
 import type { MetadataImage } from '#metadata';
-import { type Clock, idKey } from '#platform';
+import type { Clock } from '#platform';
 import type { GroupHistory } from '#protocol/extensions/group-history.ts';
+import { idKey } from '#util';
 import type { Owner } from './partition-facts.ts';
 
 /** A diagnosis names at most this many members, subscriptions, and topics of a subscription. */

@@ -1,5 +1,4 @@
 import { type AccessControlEntry, findAcls } from '#metadata';
-import { idKey } from '#platform';
 import {
   aclOperationCodes,
   aclPatternTypeCodes,
@@ -9,6 +8,7 @@ import {
   type ResponseInput,
 } from '#protocol';
 import { describeAcls } from '#protocol/apis/describe-acls.ts';
+import { idKey } from '#util';
 import { handler } from '../requests/handler.ts';
 import type { AdminDependencies } from '../services.ts';
 

@@ -1,6 +1,6 @@
-import { getOrInsert } from '#platform';
 import type { ErrorName, ResponseInput } from '#protocol';
 import { alterReplicaLogDirs } from '#protocol/apis/alter-replica-log-dirs.ts';
+import { getOrInsert } from '#util';
 import { handler } from '../requests/handler.ts';
 import type { AdminDependencies } from '../services.ts';
 

@@ -1,7 +1,7 @@
-import { getOrInsert } from '#platform';
 import type { ResponseInput } from '#protocol';
 import { type DescribeLogDirsRequest, describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
 import type { LocalPartitions, Partition } from '#replication';
+import { getOrInsert } from '#util';
 import { handler } from '../requests/handler.ts';
 import type { Uses } from '../services.ts';
 

@@ -1,13 +1,13 @@
 import type { UploaderStatus } from '#bucket';
 import type { Cluster } from '#client';
 import type { ConfigName, EffectiveConfigs, MetadataImage, Problem } from '#metadata';
-import { formatBytes, formatDuration } from '#notation';
 import { background, type Clock, ignoreError, type Logger, type Timer } from '#platform';
 import type { ResponseInput } from '#protocol';
 import type { BackupBacklog } from '#protocol/extensions/broker-report.ts';
 import { type BackupState, describeBackup } from '#protocol/extensions/describe-backup.ts';
 import type { ReplicaManager } from '#replication';
 import { type LogDirectory, spaceForRecords } from '#storage';
+import { formatBytes, formatDuration } from '#text';
 import { DiskForecast } from './disk-forecast.ts';
 
 const maxCheckIntervalMs = 10_000;

@@ -12,11 +12,12 @@ import {
 } from '#bucket';
 import type { Cluster } from '#client';
 import type { MetadataImage } from '#metadata';
-import { type Clock, NetworkError, type Steps } from '#platform';
+import { type Clock, NetworkError } from '#platform';
 import { KafkaError, type ResponseOf } from '#protocol';
 import { fetch } from '#protocol/apis/fetch.ts';
 import { cutSteps, takeBackupCut, writeStates } from '#protocol/extensions/backup.ts';
 import type { Raft } from '#raft';
+import type { Steps } from '#util';
 import type { Announcement } from './bucket-proof.ts';
 import { maxHoldMs } from './cut-participant.ts';
 

@@ -1,9 +1,10 @@
 import { partitionKey } from '#bucket';
-import { background, type Clock, type Logger, type Steps, type Timer } from '#platform';
+import { background, type Clock, type Logger, type Timer } from '#platform';
 import { KafkaError, minOffset, type RequestOf, type ResponseInput } from '#protocol';
 import { cutSteps, type takeBackupCut } from '#protocol/extensions/backup.ts';
 import type { ReplicaManager } from '#replication';
 import type { ReplicaLog } from '#storage';
+import type { Steps } from '#util';
 import type { Announcement, BucketProof } from './bucket-proof.ts';
 
 /** Timeout of a hold, which blocks producers. A hold usually lasts one round trip. */

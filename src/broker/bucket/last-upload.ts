@@ -1,11 +1,11 @@
 import type { Cluster } from '#client';
 import type { EffectiveConfigs, MetadataImage } from '#metadata';
-import { pluralize } from '#notation';
 import { type Clock, ignoreError, type Logger, NetworkError, sleep } from '#platform';
 import { maxOffset, type ResponseOf } from '#protocol';
 import { awaitBackup, writeStates } from '#protocol/extensions/backup.ts';
 import type { Raft } from '#raft';
 import type { Partition, ReplicaManager } from '#replication';
+import { pluralize } from '#text';
 
 const peerTimeoutMs = 1000;
 /** How long a broker waits for an upload that no record depends on, for a controller, or for the release of the prefix. */

@@ -9,9 +9,10 @@ import {
   readAnnouncement,
 } from '#bucket';
 import type { Cluster } from '#client';
-import { background, ignoreError, type Logger, ObjectStoreError, SingleFlight, type Timer } from '#platform';
+import { background, ignoreError, type Logger, ObjectStoreError, type Timer } from '#platform';
 import { awaitBackup } from '#protocol/extensions/backup.ts';
 import type { Raft } from '#raft';
+import { SingleFlight } from '#util';
 
 const ticksPerIdleInterval = 8;
 const minTickMs = 50;

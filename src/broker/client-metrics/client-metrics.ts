@@ -1,8 +1,9 @@
 import type { MetadataImage } from '#metadata';
-import { type Clock, type Random, Semaphore } from '#platform';
+import type { Clock, Random } from '#platform';
 import { codecById, type DecompressionAccount, Decompressor, KafkaError, requireCodec, withMemory, zeroUuid } from '#protocol';
 import type { PushTelemetryRequest } from '#protocol/apis/push-telemetry.ts';
 import type { ClientConnection } from '#transport';
+import { Semaphore } from '#util';
 import type { Caller } from '../requests/caller.ts';
 import { type ClientMetric, decodeMetrics } from './decode-metrics.ts';
 import { type RequestedMetrics, Subscriptions } from './subscriptions.ts';

@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module';
 import type { Reader } from 'protobufjs/minimal.js';
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 
 /** The current value of one series of a client. */
 export interface ClientMetric {

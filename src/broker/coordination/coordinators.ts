@@ -1,8 +1,8 @@
 import { type CoordinatorLog, partitionForKey } from '#coordinators';
 import type { BrokerImage, MetadataImage } from '#metadata';
-import { getOrInsert } from '#platform';
 import { KafkaError } from '#protocol';
 import type { Partition, ReplicaManager } from '#replication';
+import { getOrInsert } from '#util';
 import { CoordinatorPartition } from './coordinator-partition.ts';
 import type { InternalTopic } from './internal-topics.ts';
 

@@ -1,6 +1,6 @@
-import type { Steps } from '#platform';
 import { type ResponseInput, zeroUuid } from '#protocol';
 import type { FetchRequest, fetch } from '#protocol/apis/fetch.ts';
+import type { Steps } from '#util';
 
 export type FetchedPartition = ResponseInput<typeof fetch>['responses'][number]['partitions'][number];
 

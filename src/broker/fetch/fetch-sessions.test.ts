@@ -1,8 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { finishSteps, SeededRandom } from '#platform';
+import { SeededRandom } from '#platform';
 import { type RequestInput, withDefaults } from '#protocol';
 import { type FetchRequest, fetch } from '#protocol/apis/fetch.ts';
+import { finishSteps } from '#util';
 import type { CachedPartition, FetchedPartition } from './cached-partitions.ts';
 import { type FetchContext, FetchSessions, isFullFetch } from './fetch-sessions.ts';
 

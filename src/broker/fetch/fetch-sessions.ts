@@ -1,6 +1,7 @@
-import { finishSteps, type Random, type Steps } from '#platform';
+import type { Random } from '#platform';
 import type { ErrorName } from '#protocol';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
+import { finishSteps, type Steps } from '#util';
 import { type CachedPartition, CachedPartitions, type FetchedPartition } from './cached-partitions.ts';
 
 /** The response for one partition, and whether the next fetch must read the partition again even if it has not changed. */

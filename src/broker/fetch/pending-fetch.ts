@@ -1,4 +1,4 @@
-import { awaitLater } from '#platform';
+import { awaitLater } from '#util';
 import type { Context } from '../requests/handler.ts';
 import type { FetchDependencies } from '../services.ts';
 import { type CachedPartition, needsClientAction } from './cached-partitions.ts';

@@ -1,4 +1,5 @@
-import { type Clock, getOrInsert } from '#platform';
+import type { Clock } from '#platform';
+import { getOrInsert } from '#util';
 import type { Caller } from '../requests/caller.ts';
 import type { RequestedPartition } from './cached-partitions.ts';
 

@@ -22,10 +22,11 @@ import {
   throttledRateOf,
   unknownDiskUse,
 } from '#metadata';
-import { ascending } from '#notation';
-import { background, LogLimiter, Semaphore, type Timer } from '#platform';
+import { background, LogLimiter, type Timer } from '#platform';
 import { KafkaError, type RequestOf, type ResponseInput } from '#protocol';
 import { type alterClusterGoals, type describeClusterGoals, maxListedMoves } from '#protocol/extensions/cluster-goals.ts';
+import { ascending } from '#text';
+import { Semaphore } from '#util';
 import { CopySpeed } from './copy-speed.ts';
 import { readDiskUse } from './disk-use.ts';
 import { VoterKeeper, type VoterKeeperOptions } from './voter-keeper.ts';

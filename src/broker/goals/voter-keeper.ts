@@ -12,11 +12,11 @@ import {
   type QuorumMember,
   readGoals,
 } from '#metadata';
-import { ascending } from '#notation';
 import { type Clock, ignoreError, type Logger } from '#platform';
 import type { AddRaftVoterRequest, AddRaftVoterResponseInput } from '#protocol/apis/add-raft-voter.ts';
 import type { RemoveRaftVoterRequest, RemoveRaftVoterResponseInput } from '#protocol/apis/remove-raft-voter.ts';
 import { controllerListenerName, metadataTopicName, type Raft } from '#raft';
+import { ascending } from '#text';
 
 const targetConfig = 'controller.quorum.target.voters';
 /** A node that has not fetched the metadata log for this long is down. */

@@ -1,5 +1,6 @@
 import { compileNamePattern, type MetadataImage, splitNamePattern } from '#metadata';
-import { awaitLater, BoundedMap, type Clock, getOrInsert, type Steps } from '#platform';
+import type { Clock } from '#platform';
+import { awaitLater, BoundedMap, getOrInsert, type Steps } from '#util';
 
 type TopicsImage = MetadataImage['topics'];
 

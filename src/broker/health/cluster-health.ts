@@ -1,8 +1,9 @@
 import { mergeProblems, type Problem, withoutNames } from '#metadata';
-import { type Clock, getOrInsert, NetworkError } from '#platform';
+import { type Clock, NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
 import { describeHealth } from '#protocol/extensions/describe-health.ts';
 import type { Raft } from '#raft';
+import { getOrInsert } from '#util';
 import type { ReportReader } from '../activity/report-request.ts';
 import type { BrokerStatus } from '../membership/broker-status.ts';
 import { handler } from '../requests/handler.ts';
@@ -48,7 +49,7 @@ export class ClusterHealth implements HealthSource {
     this.#options = options;
     this.#groups = new RecentAnswer(options.clock, groupIntervalMs, async () => {
       if (!options.hasGroups()) return [];
-      const { findGroupProblems } = await import('#client/health/group-problems.ts');
+      const { findGroupProblems } = await import('./group-problems.ts');
       return findGroupProblems(options.cluster(), options.cluster().nodeId);
     });
   }

@@ -1,9 +1,9 @@
+import { type Cluster, ClusterWithTimeouts, ifAvailable } from '#client/cluster.ts';
+import { findGroupsBehind } from '#client/diagnosis/diagnosed-groups.ts';
+import { listGroupsOfBroker } from '#client/groups/list-groups.ts';
 import type { Problem } from '#metadata';
-import { pluralize } from '#notation';
-import { escapeControlCharacters } from '#platform';
-import { type Cluster, ClusterWithTimeouts, ifAvailable } from '../cluster.ts';
-import { findGroupsBehind } from '../diagnosis/diagnosed-groups.ts';
-import { listGroupsOfBroker } from '../groups/list-groups.ts';
+import { pluralize } from '#text';
+import { escapeControlCharacters } from '#util';
 
 const requestTimeoutMs = 3_000;
 /** Limits the size of /readyz, and the series of a metric. */

@@ -13,12 +13,12 @@ import {
   type Problem,
   replicationFactorOf,
 } from '#metadata';
-import { pluralize } from '#notation';
 import type { Clock } from '#platform';
 import type { Raft } from '#raft';
 import type { ReplicaManager } from '#replication';
 import { certificateAdvice, describeExpiry } from '#security';
 import type { LogDirectory } from '#storage';
+import { pluralize } from '#text';
 import type { KafkaServer } from '#transport';
 import type { BrokerStatus } from '../membership/broker-status.ts';
 import { countPartitionsNotInSync, findAwaitedVoters, findDownVoters } from '../membership/quorum-status.ts';

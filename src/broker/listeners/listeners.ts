@@ -1,5 +1,5 @@
 import { type EffectiveConfigs, emptyImage, type MetadataImage } from '#metadata';
-import { splitList } from '#notation';
+import { splitList } from '#text';
 import { KafkaServer, type KafkaServerOptions, type ListenerSecurity } from '#transport';
 import { type BrokerConfig, defaultAdvertisedHost, defaultListenerName, type Endpoint, loopbackHosts } from '../config.ts';
 import { rolesOf } from '../roles.ts';

@@ -1,7 +1,7 @@
 import { type EffectiveConfigs, emptyImage, type MetadataImage } from '#metadata';
-import { splitList } from '#notation';
 import type { Platform } from '#platform';
 import { AuditLog, type Authorizer, createAuditWriter, openAuthorizer, StandardAuthorizer } from '#security';
+import { splitList } from '#text';
 import type { ListenerSecurity } from '#transport';
 
 /** Creates the audit log. It writes to `audit.log.file` if that is set, otherwise to the broker's output. @throws DiskError */

@@ -1,8 +1,8 @@
 import { emptyImage, type MetadataImage } from '#metadata';
-import { splitList } from '#notation';
 import type { Address } from '#platform';
 import type { Raft } from '#raft';
 import { Admission, type AuditLog, type Authorizer, BrokerAuthenticator } from '#security';
+import { splitList } from '#text';
 import type { BrokerOptions } from '../broker-options.ts';
 import type { BrokerParts } from '../broker-parts.ts';
 import { identifiesClients } from '../listeners/listener-certificates.ts';

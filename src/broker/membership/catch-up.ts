@@ -1,8 +1,8 @@
 import type { MetadataImage, PartitionImage } from '#metadata';
-import { pluralize } from '#notation';
 import type { Clock } from '#platform';
 import type { Raft } from '#raft';
 import type { LocalPartitions } from '#replication';
+import { pluralize } from '#text';
 import { oncePerImage } from '../once-per-image.ts';
 
 /** Time without a copied record after which a catch-up counts as stuck. */

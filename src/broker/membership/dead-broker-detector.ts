@@ -4,7 +4,6 @@ import {
   backoffMs,
   backoffs,
   type Clock,
-  getOrInsert,
   ignoreError,
   isDnsName,
   type Logger,
@@ -13,6 +12,7 @@ import {
 } from '#platform';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import type { PeerClient } from '#transport';
+import { getOrInsert } from '#util';
 
 /**
  * Timeout for the connection attempt that checks whether a broker is alive. If the broker process is dead, the connection is refused

@@ -1,9 +1,9 @@
 import type { ReportedLog } from '#metadata';
 import { backoffMs, backoffs, type Clock, type Logger, LogLimiter, NetworkError, type Timer, waitUpTo } from '#platform';
-import { commandLine } from '#platform/command-line.ts';
 import { type ErrorName, KafkaError } from '#protocol';
 import { type BrokerHeartbeatRequest, brokerHeartbeat } from '#protocol/apis/broker-heartbeat.ts';
 import { type BrokerRegistrationRequest, brokerRegistration } from '#protocol/apis/broker-registration.ts';
+import { commandLine } from '#util';
 import type { Endpoint } from '../config.ts';
 import type { ControllerChannel } from '../requests/controller-channel.ts';
 import type { DiskReport } from './disk-report.ts';

@@ -1,7 +1,7 @@
 import type { MetadataImage } from '#metadata';
-import { formatBrokerIds } from '#notation';
 import { formatAddress } from '#platform';
 import type { Raft, Voter } from '#raft';
+import { formatBrokerIds } from '#text';
 
 /** Counts the partitions whose replica on a broker is not in the ISR. */
 export function countPartitionsNotInSync(nodeId: number, image: MetadataImage): number {

@@ -1,10 +1,10 @@
 import type { Cluster } from '#client';
-import { type Quorum, readQuorum } from '#client/admin/quorum.ts';
+import { type Quorum, readQuorum } from '#client/requests/quorum.ts';
 import { AffectedPartitions, areAllDirectoriesCordoned, type EffectiveConfigs, type MetadataImage, replicationFactorOf } from '#metadata';
-import { formatBrokerIds, pluralize } from '#notation';
 import { NetworkError, sleep } from '#platform';
 import { KafkaError } from '#protocol';
 import { majorityOf, type Raft } from '#raft';
+import { formatBrokerIds, pluralize } from '#text';
 import { oncePerImage } from '../once-per-image.ts';
 
 /** Maximum time to ask the controller and to apply the metadata that it has committed. */

@@ -1,4 +1,4 @@
-import type { Clock, Steps, Task } from '#platform';
+import type { Clock } from '#platform';
 import {
   type DecompressionAccount,
   KafkaError,
@@ -13,6 +13,7 @@ import {
 } from '#protocol';
 import type { ValidatedBatch, ValidatedBytes } from '#replication';
 import { checkBatchSize, type LogConfig } from '#storage';
+import type { Steps, Task } from '#util';
 import { prepareRestoredBatch, splitRestoredBatches } from './restored-batches.ts';
 import { checkHeader, checkRecords, checkRecordsAtOnce, type RuleContext } from './rules.ts';
 

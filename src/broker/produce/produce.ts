@@ -1,6 +1,6 @@
 import { AssertionError } from 'node:assert/strict';
 import { isInternalTopic } from '#metadata';
-import type { Clock, Logger, Task } from '#platform';
+import type { Clock, Logger } from '#platform';
 import {
   asKafkaError,
   expectedEndOffsetOf,
@@ -19,6 +19,7 @@ import {
   type TransactionVerification,
   type ValidatedBatch,
 } from '#replication';
+import type { Task } from '#util';
 import { type Context, type HandlerResult, handler } from '../requests/handler.ts';
 import { type AdvertisedBrokers, currentLeaderOf, nodeEndpointsOf } from '../requests/leader-hints.ts';
 import { andThen } from '../requests/request.ts';

@@ -1,8 +1,8 @@
 import { isInternalTopic } from '#metadata';
-import type { Task } from '#platform';
 import { KafkaError, RecordBatch, type RequestOf, type ResponseInput } from '#protocol';
 import { restoreRecords } from '#protocol/extensions/restore-records.ts';
 import type { Partition } from '#replication';
+import type { Task } from '#util';
 import { type Context, handler } from '../requests/handler.ts';
 import { runInOrder } from '../requests/run-in-order.ts';
 import { resolveTopic } from '../topics/topics.ts';

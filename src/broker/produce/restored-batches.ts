@@ -2,10 +2,11 @@
  * The rules for batches from a backup. Unlike produced batches, they may be markers, may have lost records to compaction, and may have any
  * timestamps. The sender is not trusted.
  */
-import type { Steps } from '#platform';
+
 import { batchesIn, KafkaError, type MemoryLease, type RecordBatch, readEndTransactionMarker } from '#protocol';
 import { restoreLimits } from '#protocol/extensions/restore-records.ts';
 import { checkBatchSize, type LogConfig } from '#storage';
+import type { Steps } from '#util';
 import { checkStoredRecords, type RuleContext } from './rules.ts';
 
 /** Set in the producer ids of restored transactions. Controllers allocate ids from 0 upwards, so no producer ever gets such an id. */

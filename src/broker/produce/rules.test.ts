@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { finishSteps, type Steps } from '#platform';
 import { buildRecordBatch, type Codec, compress, RecordBatch } from '#protocol';
 import { defaultLogConfig, type LogConfig } from '#storage';
 import { MemoryBudget } from '#transport';
+import { finishSteps, type Steps } from '#util';
 import { BatchValidator } from './batch-validator.ts';
 
 const now = 1_700_000_000_000;

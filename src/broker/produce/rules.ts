@@ -2,7 +2,7 @@
  * The rules for the record batches of producers. They run in list order, and the first violation decides the error code, as in Kafka. The
  * log does the checks that depend on its state: producer epoch, sequence number and segment.bytes.
  */
-import type { Steps } from '#platform';
+
 import {
   expectedEndOffsetOf,
   InvalidRecordsError,
@@ -19,6 +19,7 @@ import {
   summarizeRecords,
 } from '#protocol';
 import { checkBatchSize, type LogConfig } from '#storage';
+import type { Steps } from '#util';
 
 /** To limit the CPU time, a batch may decompress to this factor times `max.message.bytes`, plus 1 MiB. */
 const maxDecompressionRatio = 100;

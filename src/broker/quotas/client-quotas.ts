@@ -1,10 +1,11 @@
 import { type ClientQuotasImage, type EffectiveConfigs, emptyImage, type MetadataImage } from '#metadata';
-import { BoundedMap, type Clock, TokenBucket } from '#platform';
+import type { Clock } from '#platform';
 import type { Api } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
 import type { Principal } from '#transport';
+import { BoundedMap, TokenBucket } from '#util';
 import { ConnectionRates } from './connection-rates.ts';
 import { ControllerMutations } from './controller-mutations.ts';
 import { HostQuotas, type HostQuotasOptions } from './host-quotas.ts';

@@ -1,6 +1,7 @@
 import { type EffectiveConfigs, emptyImage, type MetadataImage } from '#metadata';
-import { type Clock, getOrInsert } from '#platform';
+import type { Clock } from '#platform';
 import type { ConnectionDelay } from '#transport';
+import { getOrInsert } from '#util';
 import type { Quota } from './quota.ts';
 import type { WindowedRate } from './windowed-rate.ts';
 

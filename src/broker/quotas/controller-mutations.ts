@@ -1,6 +1,7 @@
 import type { PartitionQuota } from '#metadata';
-import type { Clock, TokenBucket } from '#platform';
+import type { Clock } from '#platform';
 import { KafkaError } from '#protocol';
+import type { TokenBucket } from '#util';
 import type { QuotaUse } from './quota.ts';
 
 /**

@@ -1,5 +1,6 @@
 import { type ClientQuotasImage, emptyImage, type QuotaEntity } from '#metadata';
-import { isIpAddress, type Logger, type Network, SingleFlight } from '#platform';
+import { isIpAddress, type Logger, type Network } from '#platform';
+import { SingleFlight } from '#util';
 
 export interface HostQuotasOptions {
   readonly network: Pick<Network, 'resolve'>;

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { TokenBucket } from '#platform';
+import { TokenBucket } from '#util';
 import { WindowedRate } from './windowed-rate.ts';
 
 describe('The rate of a client', () => {

@@ -1,6 +1,6 @@
 import { type EffectiveConfigs, hasOpenGoals, type MetadataImage, readGoals, throttledRateOf } from '#metadata';
-import { getOrInsert } from '#platform';
 import type { ThrottleSettings } from '#replication';
+import { getOrInsert } from '#util';
 
 type ThrottledPartitions = ReadonlySet<number> | 'all';
 

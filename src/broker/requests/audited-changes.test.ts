@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { emptyImage } from '#metadata';
-import { finishSteps } from '#platform';
 import { type Api, type RequestInput, withDefaults } from '#protocol';
 import { createAcls } from '#protocol/apis/create-acls.ts';
 import { deleteGroups } from '#protocol/apis/delete-groups.ts';
 import { deleteRecords } from '#protocol/apis/delete-records.ts';
 import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
+import { finishSteps } from '#util';
 import { listHandlers } from '../testing.ts';
 import { auditResponse, isAudited } from './audited-changes.ts';
 

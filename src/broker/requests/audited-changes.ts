@@ -1,7 +1,8 @@
 import type { MetadataImage } from '#metadata';
-import type { Logger, Steps } from '#platform';
+import type { Logger } from '#platform';
 import type { Api, ErrorName, RequestOf, ResponseInput } from '#protocol';
 import type { AuditedClient, AuditLog } from '#security';
+import type { Steps } from '#util';
 import type { Caller } from './caller.ts';
 import { type Changes, changesByApi } from './change-descriptions.ts';
 

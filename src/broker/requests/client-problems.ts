@@ -1,7 +1,8 @@
-import { type Address, BoundedMap, type Clock, shortText } from '#platform';
+import type { Address, Clock } from '#platform';
 import type { ClientError, ConnectedClient, Refusal } from '#protocol/extensions/broker-report.ts';
 import { withoutContent } from '#schemas/model/errors.ts';
 import { type ClientConnection, isAnonymous } from '#transport';
+import { BoundedMap, shortText } from '#util';
 import type { ResponseError } from './find-errors.ts';
 
 const maxClients = 200;

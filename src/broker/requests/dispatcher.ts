@@ -1,4 +1,4 @@
-import { type Clock, NetworkError, type Steps } from '#platform';
+import { type Clock, NetworkError } from '#platform';
 import {
   type Api,
   apiByKey,
@@ -19,6 +19,7 @@ import {
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import type { Authorizer, ClientLogins } from '#security';
 import { type ClientConnection, type RawResponse, RequestCounts, type RequestHold, type ResponseOrPromise } from '#transport';
+import type { Steps } from '#util';
 import { adviseMemory } from '../memory-limits.ts';
 import { unsupportedApiVersions } from './api-versions.ts';
 import { Caller, hasValidLogin } from './caller.ts';

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
-import { NodeClock, type Steps } from '#platform';
+import { NodeClock } from '#platform';
 import { metadata } from '#protocol/apis/metadata.ts';
+import type { Steps } from '#util';
 import type { Caller } from './caller.ts';
 import { LargeResponses } from './large-responses.ts';
 

@@ -1,6 +1,6 @@
-import { DurationHistogram } from '#platform';
 import type { Api } from '#protocol';
 import { type FetchRequest, fetch } from '#protocol/apis/fetch.ts';
+import { DurationHistogram } from '#util';
 
 /**
  * Sender of a request. The latency metrics separate fetches of followers and of clients, as Kafka does with FetchFollower and

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { NodeClock, type Task, wait } from '#platform';
+import { NodeClock } from '#platform';
+import { type Task, wait } from '#util';
 import type { Caller } from './caller.ts';
 import { runInOrder } from './run-in-order.ts';
 

@@ -1,4 +1,5 @@
-import type { Scheduler, Task } from '#platform';
+import type { Scheduler } from '#platform';
+import type { Task } from '#util';
 import type { Caller } from './caller.ts';
 
 /**

@@ -22,10 +22,11 @@ import {
   type TopicImage,
   topicConfigs,
 } from '#metadata';
-import { pluralize } from '#notation';
-import type { Random, Steps } from '#platform';
+import type { Random } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { unknownAddress } from '#raft';
+import { pluralize } from '#text';
+import type { Steps } from '#util';
 import { RestoreError } from './restore-error.ts';
 
 /** The epoch of all brokers. Their first registration gets a higher one. */

@@ -1,17 +1,15 @@
 import { expect, test, vi } from 'vitest';
+import { alterQuotas, commitAsNonMember, setPassword } from '#admin';
 import { RestorePoint } from '#bucket';
 import {
   acknowledgeClaim,
-  alterQuotas,
   alterSettings,
   claimRecords,
-  commitAsNonMember,
   committedOffsets,
   coordinatorOf,
   createTopic,
   deleteRecordsBefore,
   prepareShareGroup,
-  setPassword,
   withRetry,
 } from '#client';
 import { type Api, KafkaError, type RequestInput, type ResponseOf } from '#protocol';

@@ -13,9 +13,10 @@ import {
   writeAnnouncement,
   writeSuccessorLease,
 } from '#bucket';
-import { formatDuration } from '#notation';
-import { ignoreError, ObjectStoreError, SingleFlight, sleep } from '#platform';
+import { ignoreError, ObjectStoreError, sleep } from '#platform';
 import { readMetaProperties } from '#storage';
+import { formatDuration } from '#text';
+import { SingleFlight } from '#util';
 import { readStoredLease, type StoredLease, saveStoredLease } from '../bucket/stored-ownership.ts';
 import type { RestoreOptions } from './restore-directories.ts';
 import { RestoreError } from './restore-error.ts';

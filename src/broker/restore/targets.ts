@@ -1,7 +1,8 @@
 /** The data directories of a restore, before and after their logs are written. */
-import { formatBytes } from '#notation';
+
 import { type Disk, ifExists, readTextIfExists } from '#platform';
 import { checkFormatAndLock, findFullVolume, ownFiles, readMetaProperties } from '#storage';
+import { formatBytes } from '#text';
 import { RestoreError } from './restore-error.ts';
 
 /** The data directory of one broker. */

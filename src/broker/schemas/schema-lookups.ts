@@ -1,7 +1,8 @@
-import { BoundedMap, type Clock, resultWithin, Semaphore } from '#platform';
+import { type Clock, resultWithin } from '#platform';
 import type { Codec, SchemaCodecs } from '#schemas';
 import { RegistryError } from '#schemas/model/errors.ts';
 import type { SchemaId } from '#schemas/model/wire.ts';
+import { BoundedMap, Semaphore } from '#util';
 
 /** Together, `parallelReads` and `pauseAfterMissMs` allow 40 reads per second for ids that are unknown or failed validation. */
 const parallelReads = 4;

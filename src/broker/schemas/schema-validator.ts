@@ -1,7 +1,7 @@
 import { AssertionError } from 'node:assert/strict';
 import { SharingRunner } from '#client/thread/payload-runner.ts';
 import { type MetadataImage, readSchemaValidation, type SchemaValidation } from '#metadata';
-import { BoundedMap, type Clock, type Logger, LogLimiter, type Task, wait } from '#platform';
+import { type Clock, type Logger, LogLimiter } from '#platform';
 import {
   type DecompressionAccount,
   InvalidRecordsError,
@@ -16,6 +16,7 @@ import type { Partition } from '#replication';
 import type { SchemaCodecs } from '#schemas';
 import { RegistryError, validationPostponedError, withoutContent } from '#schemas/model/errors.ts';
 import { contextOfSetting, topicContextConfig } from '#schemas/model/subjects.ts';
+import { BoundedMap, type Task, wait } from '#util';
 import { maxSchemasPerBatch, RecordChecker } from './record-checker.ts';
 import { SchemaIdScan } from './schema-id-scan.ts';
 import { SchemaLookups } from './schema-lookups.ts';

@@ -3,7 +3,7 @@ import { createWriter } from '#client/producer/partition-writer.ts';
 import { isRetriableFailure } from '#client/retry.ts';
 import type { DeadLetters, SharePartitionKey } from '#coordinators';
 import { type EffectiveConfigs, isInternalTopic, type MetadataImage, type TopicImage } from '#metadata';
-import { Backoff, backoffs, type Clock, type Logger, type Steps, sleep } from '#platform';
+import { Backoff, backoffs, type Clock, type Logger, sleep } from '#platform';
 import {
   asKafkaError,
   batchesIn,
@@ -20,6 +20,7 @@ import {
 } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import type { Authorizer } from '#security';
+import type { Steps } from '#util';
 import { findIndirectReader } from './dead-letter-access.ts';
 
 const requestTimeoutMs = 10_000;

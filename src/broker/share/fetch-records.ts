@@ -1,9 +1,9 @@
 import { TieredReadError } from '#bucket';
 import type { AcquiredRecords, ReadBatch } from '#coordinators';
-import { rotate } from '#notation';
 import { AbortedBatches, asKafkaError, batchesIn, type ErrorName, KafkaError } from '#protocol';
 import type { ShareFetchRequest } from '#protocol/apis/share-fetch.ts';
 import type { Partition, ReadResult } from '#replication';
+import { rotate } from '#text';
 import { maxHoldMs, mustEndLongPoll, ResponseMemory } from '../fetch/response-memory.ts';
 import type { Caller } from '../requests/caller.ts';
 import type { Context } from '../requests/handler.ts';

@@ -11,8 +11,9 @@ import {
   type StateMemory,
   StateSize,
 } from '#coordinators';
-import { backoffMs, backoffs, type Clock, ignoreError, Semaphore, SingleFlight, type Timer } from '#platform';
+import { backoffMs, backoffs, type Clock, ignoreError, type Timer } from '#platform';
 import { asKafkaError, type ErrorName, KafkaError } from '#protocol';
+import { Semaphore, SingleFlight } from '#util';
 import type { ShareStateClient } from './share-state-client.ts';
 
 /** Minimum time between two checks for a reset of the offsets. */

@@ -1,8 +1,8 @@
 import type { AcknowledgementBatch } from '#coordinators';
 import type { MetadataImage } from '#metadata';
-import { getOrInsert } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import { type ShareFetchRequest, type ShareFetchResponseInput, shareFetch } from '#protocol/apis/share-fetch.ts';
+import { getOrInsert } from '#util';
 import { checkGroupFeature } from '../groups/group-features.ts';
 import type { Caller } from '../requests/caller.ts';
 import { type Context, handler } from '../requests/handler.ts';

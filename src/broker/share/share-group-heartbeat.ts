@@ -1,8 +1,8 @@
 import type { InitializedTopic, UninitializedTopic } from '#coordinators';
-import { rotate } from '#notation';
 import { waitUpTo } from '#platform';
 import { asKafkaError } from '#protocol';
 import { shareGroupHeartbeat } from '#protocol/apis/share-group-heartbeat.ts';
+import { rotate } from '#text';
 import { shareKeyType } from '../coordination/coordinators.ts';
 import { checkGroupFeature } from '../groups/group-features.ts';
 import { groupClientOf } from '../groups/join-group.ts';

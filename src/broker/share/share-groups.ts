@@ -1,5 +1,5 @@
-import { IdMap } from '#platform';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
+import { IdMap } from '#util';
 import type { GroupService } from '../groups/group-service.ts';
 import type { Caller } from '../requests/caller.ts';
 import { DeadLetterTopics, type DeadLetterTopicsOptions } from './dead-letter-topics.ts';

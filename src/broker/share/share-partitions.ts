@@ -1,8 +1,9 @@
 import { type DeliveryConfig, partitionBytes, SharePartition, type SharePartitionKey, StateMemory } from '#coordinators';
 import type { EffectiveConfigs, MetadataImage } from '#metadata';
-import { parseDuration } from '#notation';
-import { type Clock, idKey } from '#platform';
+import type { Clock } from '#platform';
 import type { Partition } from '#replication';
+import { parseDuration } from '#text';
+import { idKey } from '#util';
 import type { DeadLetterTopics } from './dead-letter-topics.ts';
 import { clientErrorOf, OpenSharePartition } from './open-share-partition.ts';
 import { RememberedWaits } from './remembered-waits.ts';

@@ -1,6 +1,7 @@
 import type { SharePartitionKey } from '#coordinators';
-import { type Clock, idKey } from '#platform';
+import type { Clock } from '#platform';
 import { KafkaError } from '#protocol';
+import { idKey } from '#util';
 
 const firstEpoch = 0;
 const finalEpoch = -1;

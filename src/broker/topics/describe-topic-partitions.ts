@@ -1,7 +1,7 @@
 import { findOfflineReplicas, isInternalTopic, isValidTopicName, type TopicImage } from '#metadata';
-import { ascending } from '#notation';
 import { KafkaError, type ResponseInput, zeroUuid } from '#protocol';
 import { type DescribeTopicPartitionsRequest, describeTopicPartitions } from '#protocol/apis/describe-topic-partitions.ts';
+import { ascending } from '#text';
 import { authorizedTopicOperations, operationsNotRequested } from '../requests/authorized-operations.ts';
 import { type Context, handler } from '../requests/handler.ts';
 import type { TopicDependencies } from '../services.ts';

@@ -1,9 +1,10 @@
 import type { TopicToCreate } from '#coordinators';
 import type { EffectiveConfigs, MetadataImage } from '#metadata';
-import { BoundedMap, type Clock, type Logger, waitUpTo } from '#platform';
+import { type Clock, type Logger, waitUpTo } from '#platform';
 import { asKafkaError, type ErrorName, type RequestInput, type ResponseOf } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import type { AuditLog } from '#security';
+import { BoundedMap } from '#util';
 import type { Coordinators } from '../coordination/coordinators.ts';
 import { type InternalTopic, ownMinIsr } from '../coordination/internal-topics.ts';
 import type { ClientQuotas } from '../quotas/client-quotas.ts';

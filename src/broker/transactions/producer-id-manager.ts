@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { InFlight } from '#platform';
 import { KafkaError } from '#protocol';
+import { InFlight } from '#util';
 
 export interface ProducerIdBlock {
   readonly first: bigint;

@@ -1,8 +1,9 @@
 import { partitionForKey } from '#coordinators';
 import type { MetadataImage } from '#metadata';
-import { backoffs, type Clock, getOrInsert, type Logger, retry } from '#platform';
+import { backoffs, type Clock, type Logger, retry } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import type { AddPartitionsToTxnRequestInput, AddPartitionsToTxnResponse } from '#protocol/apis/add-partitions-to-txn.ts';
+import { getOrInsert } from '#util';
 import { transactionsTopic } from '../coordination/internal-topics.ts';
 
 /** A request to verify with the transaction coordinator that a partition was added to a transaction. */

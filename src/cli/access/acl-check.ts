@@ -1,4 +1,4 @@
-import { findAcls, toAclFilters } from '#client';
+import { findAcls, toAclFilters } from '#admin';
 import { type Address, type Network, nodePlatform } from '#platform';
 import type { AclOperation, Resource } from '#protocol';
 import { type Acl, type DecidingRule, parseAclResources, StandardAuthorizer, toUserPrincipal } from '#security';

@@ -1,4 +1,4 @@
-import { addAcls, findAcls, removeAcls, toAclFilters } from '#client';
+import { addAcls, findAcls, removeAcls, toAclFilters } from '#admin';
 import type { Acl } from '#security';
 import { CliError } from '../cli-error.ts';
 import { formatTable } from '../common/table.ts';

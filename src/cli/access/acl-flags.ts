@@ -1,4 +1,4 @@
-import type { AclSelection } from '#client';
+import type { AclSelection } from '#admin';
 import type { AclOperation, AclPermission, AclResourceType } from '#protocol';
 import {
   type Acl,

@@ -1,8 +1,8 @@
 import { type Cluster, readMetadata } from '#client';
 import { configResourceCodes, hasAuthorizer, readConfig } from '#metadata';
-import { splitList } from '#notation';
 import { KafkaError } from '#protocol';
 import { describeConfigs } from '#protocol/apis/describe-configs.ts';
+import { splitList } from '#text';
 
 /** The settings of the cluster that determine access together with the ACLs. */
 export interface AuthorizerSettings {

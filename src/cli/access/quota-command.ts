@@ -1,5 +1,5 @@
-import { alterQuotas, findQuotas, formatQuotaEntity, type QuotaEntity, quotaEntityToJson, quotasToJson } from '#client';
-import { formatSetting } from '#notation';
+import { alterQuotas, findQuotas, formatQuotaEntity, type QuotaEntity, quotaEntityToJson, quotasToJson } from '#admin';
+import { formatSetting } from '#text';
 import { CliError, UsageError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { formatTable } from '../common/table.ts';

@@ -1,4 +1,5 @@
-import { type Cluster, findUsers } from '#client';
+import { findUsers } from '#admin';
+import type { Cluster } from '#client';
 import { NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
 import { CliError } from '../cli-error.ts';

@@ -1,7 +1,7 @@
-import { findUsers, scramMechanisms, setPassword } from '#client';
+import { findUsers, scramMechanisms, setPassword } from '#admin';
 import { maxScramIterations, minScramIterations, type ScramMechanism } from '#metadata';
-import { decodeText } from '#notation';
 import { DiskError, nodePlatform } from '#platform';
+import { decodeText } from '#text';
 import { CliError, UsageError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { withCluster } from '../common/with-cluster.ts';

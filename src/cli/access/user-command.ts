@@ -1,4 +1,4 @@
-import { findUsers, type User } from '#client';
+import { findUsers, type User } from '#admin';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { formatTable } from '../common/table.ts';
 import { withCluster } from '../common/with-cluster.ts';

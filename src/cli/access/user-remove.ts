@@ -1,6 +1,5 @@
 import {
   alterQuotas,
-  type Cluster,
   findAcls,
   findQuotas,
   findUsers,
@@ -10,10 +9,11 @@ import {
   removeCredential,
   toAclFilters,
   type User,
-} from '#client';
-import { commandLine } from '#platform/command-line.ts';
+} from '#admin';
+import type { Cluster } from '#client';
 import { KafkaError } from '#protocol';
 import type { Acl } from '#security';
+import { commandLine } from '#util';
 import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { notFoundMessage } from '../common/did-you-mean.ts';

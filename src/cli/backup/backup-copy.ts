@@ -1,6 +1,6 @@
 import { Bucket, copyBackup } from '#bucket';
-import { formatBytes, formatDuration } from '#notation';
 import { nodePlatform, silentLogger } from '#platform';
+import { formatBytes, formatDuration } from '#text';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type BucketFlags, openBucket, openStore, readKey } from '../common/bucket-flags.ts';
 import { progressBar } from '../common/progress.ts';

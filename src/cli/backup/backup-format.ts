@@ -1,6 +1,6 @@
 /** The texts that `backup status` and `backup verify` share. */
 import type { PointReference } from '#bucket';
-import { escapeControlCharacters } from '#platform/control-characters.ts';
+import { escapeControlCharacters } from '#util';
 
 const maxListed = 20;
 /** The last millisecond of the year 9999. A long retention can end after the range of a Date. */

@@ -1,8 +1,8 @@
+import { type BackupStatus, readBackupStatus } from '#admin';
 import { type BackupOverview, readOverview } from '#bucket';
-import { type BackupStatus, readBackupStatus } from '#client';
-import { durationExamples, formatBytes, formatDuration, parseDuration } from '#notation';
 import { nodePlatform, silentLogger } from '#platform';
 import type { BackupState } from '#protocol/extensions/describe-backup.ts';
+import { durationExamples, formatBytes, formatDuration, parseDuration } from '#text';
 import { CliError, UsageError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { type BucketFlags, findBucketUrl, openBucket } from '../common/bucket-flags.ts';

@@ -1,7 +1,7 @@
 import { type RestoreSource, Verification, type VerifyPosition, type VerifyReport } from '#bucket';
 import { exactJson } from '#client';
-import { formatBytes, pluralize } from '#notation';
 import { nodePlatform, ObjectStoreError, silentLogger } from '#platform';
+import { formatBytes, pluralize } from '#text';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type BucketFlags, explainBucketError, openBucket } from '../common/bucket-flags.ts';
 import { progressBar } from '../common/progress.ts';

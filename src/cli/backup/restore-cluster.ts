@@ -1,9 +1,9 @@
+import { isSystemTopic } from '#admin';
 import type { RestorePlan } from '#broker/restore/index.ts';
 import type { PointChoice } from '#bucket';
-import { isSystemTopic } from '#client';
-import { datetimeExamples, formatBytes, parseTime, pluralize } from '#notation';
 import { nodePlatform } from '#platform';
-import { quoteForShell } from '#platform/command-line.ts';
+import { datetimeExamples, formatBytes, parseTime, pluralize } from '#text';
+import { quoteForShell } from '#util';
 import { parseInteger } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type BucketFlags, openBucket } from '../common/bucket-flags.ts';

@@ -1,3 +1,4 @@
+import { findUnfinishedRestore, restoreTopic, TopicInUseError, type TopicRestoreResult } from '#admin';
 import {
   DamagedPointError,
   findIncarnations,
@@ -6,12 +7,11 @@ import {
   type RestoreSource,
   type TopicIncarnation,
 } from '#bucket';
-import { type Cluster, findUnfinishedRestore, lookUpTopic, restoreTopic, TopicInUseError, type TopicRestoreResult } from '#client';
-import { findSimilarNames } from '#metadata';
-import { formatBytes, pluralize } from '#notation';
+import { type Cluster, lookUpTopic } from '#client';
 import { ignoreError, nodePlatform, silentLogger } from '#platform';
-import { commandLine } from '#platform/command-line.ts';
 import { KafkaError } from '#protocol';
+import { findSimilarNames, formatBytes, pluralize } from '#text';
+import { commandLine } from '#util';
 import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { type BucketFlags, explainBucketError, openBucket } from '../common/bucket-flags.ts';

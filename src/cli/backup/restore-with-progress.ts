@@ -10,10 +10,10 @@ import {
   RestoreSource,
   takeOverDelayMs,
 } from '#bucket';
-import { formatBytes, formatDuration } from '#notation';
 import type { Platform } from '#platform';
 import { KafkaError } from '#protocol';
 import { LogDirectoryError } from '#storage';
+import { formatBytes, formatDuration } from '#text';
 import { CliError } from '../cli-error.ts';
 import { explainBucketError } from '../common/bucket-flags.ts';
 import { type Progress, progressBar } from '../common/progress.ts';

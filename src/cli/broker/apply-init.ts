@@ -1,5 +1,6 @@
+import { hasHadUsers } from '#admin';
 import { type Broker, rolesOf } from '#broker';
-import { hasHadUsers, isRetriableFailure } from '#client';
+import { isRetriableFailure } from '#client';
 import { applyDescription, type Description, explainUnusedAccess, InitError } from '#init';
 import { hasAuthorizer } from '#metadata';
 import { backoffMs, backoffs, type Platform, sleep } from '#platform';

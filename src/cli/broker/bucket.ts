@@ -2,8 +2,9 @@
 import { isAbsolute, relative, sep } from 'node:path';
 import type { BucketOptions } from '#broker';
 import type { BucketAccess } from '#bucket';
-import { type Disk, directoryOfObjectStore, isError, ObjectStoreError, type Platform, readTextIfExists, resultWithin } from '#platform';
+import { type Disk, directoryOfObjectStore, ObjectStoreError, type Platform, readTextIfExists, resultWithin } from '#platform';
 import { ownFiles } from '#storage/format/own-files.ts';
+import { isError } from '#util';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type BucketFlags, explainBucketError, findBucketUrl, openBucket } from '../common/bucket-flags.ts';
 import { printNotice } from '../print.ts';

@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import type { Broker } from '#broker';
 import { explainUnusedAdmin, type FirstAdmin, readAdmin } from '#certificates';
 import { type Disk, type Environment, formatAddress, isLoopback, type Logger } from '#platform';
-import { commandLine, quoteForShell } from '#platform/command-line.ts';
+import { commandLine, quoteForShell } from '#util';
 import { printNotice, printNotices } from '../print.ts';
 
 /** Tells the user how to log in to a new secure cluster. Only a terminal gets the password, so that no log file has it. */

@@ -1,7 +1,7 @@
 import { type MoreListener, rolesOf } from '#broker';
 import type { ConfigTexts } from '#metadata';
-import { splitList } from '#notation';
 import { type Address, explainInvalidHost, isLoopback, loopbackHosts, wildcardAddresses } from '#platform';
+import { splitList } from '#text';
 import { parsePort } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';

@@ -1,8 +1,8 @@
 import { type MoreListener, rolesOf } from '#broker';
 import type { EnvironmentSettings } from '#container';
 import { type ConfigTexts, readConfig } from '#metadata';
-import { splitList } from '#notation';
 import { type Address, type Disk, formatAddress, isLoopback, type LogLevel, logLevels, wildcardAddresses } from '#platform';
+import { splitList } from '#text';
 import { parseAddress, parseNodeId, parsePeers } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { checkBrokerDirectory, defaultBrokerDirectory, hasBrokerData } from '../data-directories.ts';

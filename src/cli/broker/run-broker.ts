@@ -14,7 +14,6 @@ import {
   DiskError,
   formatAddress,
   ignoreError,
-  isError,
   type Logger,
   limitHeapGrowth,
   limitThreadHeaps,
@@ -28,12 +27,12 @@ import {
   returnFreeMemory,
   returnLargeBuffers,
   stderrAuditOutput,
-  type UserError,
 } from '#platform';
 import { KafkaError } from '#protocol';
 import { ClusterMismatchError } from '#raft';
 import { LogDirectoryError } from '#storage';
 import { containerMemoryPerBroker, quietAuditOutput, SupervisorConnection } from '#supervisor';
+import { isError, type UserError } from '#util';
 import { CliError } from '../cli-error.ts';
 import { withDiskAdvice } from '../disk-advice.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';

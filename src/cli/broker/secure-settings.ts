@@ -9,10 +9,10 @@ import {
 } from '#certificates';
 import type { EnvironmentSettings } from '#container';
 import type { ConfigTexts } from '#metadata';
-import { parseProperties, splitList } from '#notation';
 import { type Disk, formatAddress, type Platform, wildcardAddresses } from '#platform';
 import { explainInvalidName, SecurityFiles } from '#security';
 import { checkFormatAndLock, readMetaProperties, UnknownFormatError } from '#storage';
+import { parseProperties, splitList } from '#text';
 import { defaultBrokerDirectory, defaultDataDirectory, listDefaultDirectories } from '../data-directories.ts';
 import type { HostEnvironment } from '../host-environment.ts';
 import { refuseUnknownFormat } from './data-format.ts';

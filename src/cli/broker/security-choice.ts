@@ -1,7 +1,7 @@
 import { hasAuthorizer } from '#metadata';
 import { type Disk, isLoopback } from '#platform';
-import { hideSecret, quoteForShell } from '#platform/command-line.ts';
 import { ownFiles } from '#storage/format/own-files.ts';
+import { hideSecret, quoteForShell } from '#util';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { HostEnvironment } from '../host-environment.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { parseProperties } from '#notation';
 import { memoryDisk } from '#platform';
+import { parseProperties } from '#text';
 import { readSettings } from './settings.ts';
 
 function diskWithPropertiesFile(text: string) {

@@ -1,7 +1,7 @@
 import type { EnvironmentSettings, MergedSettings } from '#container';
 import type { ConfigTexts } from '#metadata';
-import { decodeText, parseProperties, parseSetting } from '#notation';
 import { type Disk, DiskError } from '#platform';
+import { decodeText, parseProperties, parseSetting } from '#text';
 import { CliError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { HostEnvironment } from '../host-environment.ts';

@@ -1,6 +1,7 @@
 import { dirname } from 'node:path/posix';
 import { readContainerSettings } from '#container';
-import { memoryDisk, nodePlatform, UserError } from '#platform';
+import { memoryDisk, nodePlatform } from '#platform';
+import { UserError } from '#util';
 import { isolatedHost } from '../host-environment.ts';
 import { brokerStartOf } from './container.ts';
 import type { BrokerFlags, BrokerSettings } from './options.ts';

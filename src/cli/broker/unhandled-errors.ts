@@ -1,5 +1,6 @@
-import { isError, type Logger, NetworkError } from '#platform';
+import { type Logger, NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
+import { isError } from '#util';
 
 /**
  * Creates a listener for unhandled promise rejections. By default, they end the process. But clients can cause Kafka and network errors,

@@ -1,4 +1,5 @@
-import { describeBrokers, readQuorum } from '#client';
+import { describeBrokers } from '#admin';
+import { readQuorum } from '#client';
 import { parseNodeId } from '../addresses.ts';
 import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';

@@ -1,5 +1,5 @@
 import { Option } from 'commander';
-import { parseSetting } from '#notation';
+import { parseSetting } from '#text';
 import { UsageError } from '../cli-error.ts';
 import { addClusterOptions, examplesHelp } from '../common/command-help.ts';
 import { exitCodesHelp } from '../exit-codes.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { GoalPlan } from '#client';
+import type { GoalPlan } from '#admin';
 import { describeFewVoters } from './format-plan.ts';
 
 test.each([

@@ -1,5 +1,6 @@
-import { type GoalPlan, nameOf } from '#client';
-import { formatBrokerIds, formatBytes, formatDuration, listFirst, pluralize } from '#notation';
+import type { GoalPlan } from '#admin';
+import { nameOf } from '#client';
+import { formatBrokerIds, formatBytes, formatDuration, listFirst, pluralize } from '#text';
 import { formatIds, formatTable } from '../common/table.ts';
 
 /** Longer lists would not fit on a screen. `--json` has more. */

@@ -1,7 +1,8 @@
-import { alterGoals, type Cluster, ClusterWithTimeouts, describeSettings, readMetadata } from '#client';
-import { pluralize } from '#notation';
+import { alterGoals, describeSettings } from '#admin';
+import { type Cluster, ClusterWithTimeouts, readMetadata } from '#client';
 import { NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
+import { pluralize } from '#text';
 import { parseBrokerId } from '../addresses.ts';
 import { CliError } from '../cli-error.ts';
 import { withCluster } from '../common/with-cluster.ts';

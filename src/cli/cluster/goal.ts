@@ -1,7 +1,8 @@
-import type { Cluster, GoalProgress, GoalRequest } from '#client';
-import { formatBrokerIds, pluralize } from '#notation';
+import type { GoalProgress, GoalRequest } from '#admin';
+import type { Cluster } from '#client';
 import { sleep } from '#platform';
-import { commandLine } from '#platform/command-line.ts';
+import { formatBrokerIds, pluralize } from '#text';
+import { commandLine } from '#util';
 import { requireTopic } from '../common/require-topic.ts';
 
 /** A goal of the cluster, as a command sets it and reports on it. */

@@ -1,9 +1,9 @@
 import { openCertificates, Rotation, renewBrokerDirectories, updateClientSettings } from '#certificates';
 import { type Cluster, readQuorum } from '#client';
 import { type Disk, DiskError, nodePlatform } from '#platform';
-import { commandLine } from '#platform/command-line.ts';
 import { describeCluster } from '#protocol/apis/describe-cluster.ts';
 import type { SecurityFiles } from '#security';
+import { commandLine } from '#util';
 import { parseNodeId } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { readCredentials } from '../client-settings.ts';

@@ -1,17 +1,8 @@
-import {
-  alterGoals,
-  type Cluster,
-  exactJson,
-  type GoalPlan,
-  type GoalProgress,
-  isRetriableFailure,
-  readClusterStatus,
-  readGoalProgress,
-  UnknownOutcomeError,
-} from '#client';
-import { formatBrokerIds } from '#notation';
+import { alterGoals, type GoalPlan, type GoalProgress, readClusterStatus, readGoalProgress } from '#admin';
+import { type Cluster, exactJson, isRetriableFailure, UnknownOutcomeError } from '#client';
 import { ignoreError } from '#platform';
 import { KafkaError } from '#protocol';
+import { formatBrokerIds } from '#text';
 import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { confirm } from '../confirm.ts';

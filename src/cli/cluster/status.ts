@@ -1,5 +1,6 @@
-import { type ClusterStatus, exactJson, type NodeStatus, nameOf, type RunningMove, readClusterStatus } from '#client';
-import { formatBrokerIds, formatBytes, pluralize } from '#notation';
+import { type ClusterStatus, type NodeStatus, type RunningMove, readClusterStatus } from '#admin';
+import { exactJson, nameOf } from '#client';
+import { formatBrokerIds, formatBytes, pluralize } from '#text';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { formatIds, formatTable } from '../common/table.ts';
 import { withCluster } from '../common/with-cluster.ts';

@@ -1,7 +1,8 @@
-import { type Cluster, ClusterWithTimeouts, type GoalProgress, isRetriableFailure, readGoalProgress } from '#client';
-import { formatBytes } from '#notation';
+import { type GoalProgress, readGoalProgress } from '#admin';
+import { type Cluster, ClusterWithTimeouts, isRetriableFailure } from '#client';
 import { backoffMs, sleep } from '#platform';
 import type { ObstacleKind } from '#protocol/extensions/cluster-goals.ts';
+import { formatBytes } from '#text';
 import { type Progress, progressBar } from '../common/progress.ts';
 import { printNotice } from '../print.ts';
 import type { Goal } from './goal.ts';

@@ -1,8 +1,8 @@
 import { Agent, type RequestOptions, request } from 'node:http';
 import { request as requestWithTls, Agent as TlsAgent } from 'node:https';
-import { tryParseJson } from '#notation';
 import { type Address, clientTlsOptions, explainTlsError } from '#platform';
 import type { ClientCredentials } from '#security';
+import { tryParseJson } from '#text';
 
 /** The HTTP response of a broker. The body is parsed JSON, or undefined if it is empty or not JSON. Errors in plain text have the field `error`. */
 export interface BrokerResponse {

@@ -1,4 +1,4 @@
-import { findSimilarNames } from '#metadata';
+import { findSimilarNames } from '#text';
 
 /** The error message for an unknown topic. It suggests similar names, or lists existing topics. */
 export function topicNotFoundMessage(name: string, names: readonly string[]): string {

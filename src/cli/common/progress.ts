@@ -1,6 +1,6 @@
 import type { SingleBar } from 'cli-progress';
-import { formatDuration } from '#notation';
-import { escapeControlCharacters } from '#platform/control-characters.ts';
+import { formatDuration } from '#text';
+import { escapeControlCharacters } from '#util';
 import { printNotice } from '../print.ts';
 
 /** An external estimate of the work, for example from the controller. */

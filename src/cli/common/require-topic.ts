@@ -1,4 +1,5 @@
-import { type Cluster, isSystemTopic, type KnownTopic, readMetadata } from '#client';
+import { isSystemTopic } from '#admin';
+import { type Cluster, type KnownTopic, readMetadata } from '#client';
 import { CliError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { topicNotFoundMessage } from './did-you-mean.ts';

@@ -1,4 +1,4 @@
-import { escapeControlCharacters } from '#platform/control-characters.ts';
+import { escapeControlCharacters } from '#util';
 
 /**
  * Formats a text table with aligned columns, two spaces apart, without trailing spaces. Escapes control characters in cells, because a line

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { scramMechanisms, settingsOwnerCodes } from '#client';
+import { scramMechanisms } from '#admin';
+import { settingsOwnerCodes } from '#client';
 import { logLevels } from '#platform';
 import { aclOperations } from '#security';
 import { inputFormats } from '../records/inputs.ts';

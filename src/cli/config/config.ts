@@ -1,8 +1,8 @@
-import { alterSettings, type Cluster, describeSettings, type Setting, type SettingsOwner, settingsOwnerCodes } from '#client';
-import { findSimilarNames } from '#metadata';
-import { formatSetting } from '#notation';
+import { describeSettings } from '#admin';
+import { alterSettings, type Cluster, type Setting, type SettingsOwner, settingsOwnerCodes } from '#client';
 import { KafkaError } from '#protocol';
 import { describeConfigs } from '#protocol/apis/describe-configs.ts';
+import { findSimilarNames, formatSetting } from '#text';
 import { parseInteger } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';

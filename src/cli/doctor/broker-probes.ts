@@ -1,5 +1,5 @@
 import { connect } from 'node:tls';
-import type { BrokerProbes } from '#client/health/index.ts';
+import type { BrokerProbes } from '#admin/health/index.ts';
 import { type Address, type ClientTls, type Clock, clientTlsOptions } from '#platform';
 import type { ClientCredentials } from '#security';
 import { BrokerHttp, NoResponseError } from '../common/broker-http.ts';

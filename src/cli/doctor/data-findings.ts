@@ -1,7 +1,7 @@
-import { type Finding, quarantineFindings } from '#client/health/index.ts';
-import { formatBytes, pluralize } from '#notation';
+import { type Finding, quarantineFindings } from '#admin/health/index.ts';
 import { DiskError, inspectDirectoryLock, nodePlatform } from '#platform';
 import { findingRows, type RecoveryFinding, UnknownFormatError, verifyDirectory } from '#storage';
+import { formatBytes, pluralize } from '#text';
 import { type Progress, progressBar } from '../common/progress.ts';
 import { adviseOnDiskError } from '../disk-advice.ts';
 

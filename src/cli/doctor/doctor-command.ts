@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
+import { checkHealth, type Finding } from '#admin/health/index.ts';
 import type { Cluster } from '#client';
-import { checkHealth, type Finding } from '#client/health/index.ts';
 import { runsInImage } from '#container/status.ts';
 import { type Disk, loopbackHosts, nodePlatform, programVersion, securityErrorOf } from '#platform';
 import { parsePort } from '../addresses.ts';

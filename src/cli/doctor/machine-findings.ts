@@ -1,4 +1,4 @@
-import type { Finding } from '#client/health/index.ts';
+import type { Finding } from '#admin/health/index.ts';
 import { requiredNodeVersion } from '#platform';
 
 /** Limits for free disk space: `doctor` warns below 5 GB, and the check fails below 0.5 GB. */

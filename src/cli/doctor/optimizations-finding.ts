@@ -1,4 +1,4 @@
-import type { Finding } from '#client/health/index.ts';
+import type { Finding } from '#admin/health/index.ts';
 import { checkCodeCache, checkDirectSockets, checkKoffi, earlyFreeing, type Obstacle, v8Flags } from '#platform';
 import { nativeCrc32c, streamingZlib } from '#protocol';
 

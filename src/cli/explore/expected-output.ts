@@ -1,5 +1,5 @@
 import type { ReadRecord } from '#embed';
-import { listFirst } from '#notation';
+import { listFirst } from '#text';
 
 const maxListed = 3;
 const maxLength = 100;

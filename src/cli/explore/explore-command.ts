@@ -1,5 +1,6 @@
 import { tmpdir } from 'node:os';
-import { isSystemTopic, nameOf } from '#client';
+import { isSystemTopic } from '#admin';
+import { nameOf } from '#client';
 import { clientEnvironment } from '#container';
 import {
   type Exploration,

@@ -1,7 +1,8 @@
 import { type ChildProcess, spawnSync } from 'node:child_process';
 import { spawn } from 'cross-spawn';
 import type { Service } from '#embed';
-import { type Clock, escapeControlCharacters, waitUpTo } from '#platform';
+import { type Clock, waitUpTo } from '#platform';
+import { escapeControlCharacters } from '#util';
 import { printNotices } from '../print.ts';
 
 const keptCharacters = 4_000;

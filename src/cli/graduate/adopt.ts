@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { type AdoptedBroker, adoptFromKafka } from '#migrate/graduate/index.ts';
 import { formatAddress, isLoopback } from '#platform';
-import { quoteForShell } from '#platform/command-line.ts';
+import { quoteForShell } from '#util';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation } from '../print.ts';
 import { changeStoppedCluster } from './stopped-cluster.ts';

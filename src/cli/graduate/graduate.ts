@@ -9,9 +9,9 @@ import {
   type TieredPartition,
   withLockedReplicas,
 } from '#migrate/graduate/index.ts';
-import { formatBytes } from '#notation';
 import { DiskError, nodePlatform } from '#platform';
-import { quoteForShell } from '#platform/command-line.ts';
+import { formatBytes } from '#text';
+import { quoteForShell } from '#util';
 import { parsePort } from '../addresses.ts';
 import { withRestoreSource } from '../backup/restore-with-progress.ts';
 import { CliError } from '../cli-error.ts';

@@ -1,5 +1,6 @@
-import { deleteOffsets, exactJson, listPartitionsInScope, nameOf } from '#client';
-import { pluralize } from '#notation';
+import { listPartitionsInScope } from '#admin';
+import { deleteOffsets, exactJson, nameOf } from '#client';
+import { pluralize } from '#text';
 import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { kafkaErrorAsCliError } from '../common/kafka-failure.ts';

@@ -1,4 +1,5 @@
-import { type Cluster, deleteGroup, describeGroup, exactJson } from '#client';
+import { deleteGroup } from '#admin';
+import { type Cluster, describeGroup, exactJson } from '#client';
 import { KafkaError } from '#protocol';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { forEachGroup, withCluster } from '../common/with-cluster.ts';

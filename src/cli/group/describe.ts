@@ -11,8 +11,8 @@ import {
   stripLeadingSlash,
   type TopicPartition,
 } from '#client';
-import { pluralize } from '#notation';
-import { escapeControlCharacters } from '#platform/control-characters.ts';
+import { pluralize } from '#text';
+import { escapeControlCharacters } from '#util';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { formatTable } from '../common/table.ts';
 import { forEachGroup, withCluster } from '../common/with-cluster.ts';

@@ -1,5 +1,5 @@
 import type { LagCause } from '#client';
-import { commandLine } from '#platform/command-line.ts';
+import { commandLine } from '#util';
 
 /** The next step for a cause of lag, with a command to paste if there is one. */
 export function nextStepOf(groupId: string, cause: LagCause): string {

@@ -1,5 +1,5 @@
 import { type Cluster, diagnoseListedGroups, exactJson, listAllGroups } from '#client';
-import { formatDuration } from '#notation';
+import { formatDuration } from '#text';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { formatTable } from '../common/table.ts';
 import { withCluster } from '../common/with-cluster.ts';

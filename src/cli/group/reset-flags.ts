@@ -1,5 +1,6 @@
-import type { ResetScope, ResetTarget, TopicPartition } from '#client';
-import { datetimeExamples, durationExamples, parseDatetime, parseDuration } from '#notation';
+import type { ResetScope, ResetTarget } from '#admin';
+import type { TopicPartition } from '#client';
+import { datetimeExamples, durationExamples, parseDatetime, parseDuration } from '#text';
 import { parseInteger } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';

@@ -1,14 +1,7 @@
-import {
-  applyOffsetReset,
-  exactJson,
-  listPartitionsInScope,
-  type PlannedOffset,
-  planReset,
-  type ResetScope,
-  type ResetTarget,
-} from '#client';
-import { decodeText } from '#notation';
+import { applyOffsetReset, listPartitionsInScope, type PlannedOffset, planReset, type ResetScope, type ResetTarget } from '#admin';
+import { exactJson } from '#client';
 import { DiskError, nodePlatform } from '#platform';
+import { decodeText } from '#text';
 import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { requireTopic } from '../common/require-topic.ts';

@@ -1,5 +1,5 @@
 import { createInterface, type Interface } from 'node:readline';
-import { escapeControlCharacters, escapeTerminalSequences } from '#platform/control-characters.ts';
+import { escapeControlCharacters, escapeTerminalSequences } from '#util';
 
 /** Maximum number of input lines to buffer. When the buffer is full, the session stops reading from the pipe. */
 const maxBufferedLines = 1_000;

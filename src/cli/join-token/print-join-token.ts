@@ -1,7 +1,7 @@
 import { openSecurityFiles } from '#certificates';
-import { pluralize } from '#notation';
 import { nodePlatform } from '#platform';
 import { createJoinToken, maxJoinsPerToken, type SecurityFiles } from '#security';
+import { pluralize } from '#text';
 import { refuseUnknownFormat } from '../broker/data-format.ts';
 import { findSecureBrokers } from '../broker/secure-settings.ts';
 import { CliError, UsageError } from '../cli-error.ts';

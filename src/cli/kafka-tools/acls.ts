@@ -1,4 +1,5 @@
-import { addAcls, type Cluster, findAcls, toAclFilters } from '#client';
+import { addAcls, findAcls, toAclFilters } from '#admin';
+import type { Cluster } from '#client';
 import { clusterResourceName } from '#protocol';
 import { type Acl, type AclResource, findMissingResource, rulesOfRole } from '#security';
 import { parseOperation } from '../access/acl-flags.ts';

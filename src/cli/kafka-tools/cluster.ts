@@ -1,9 +1,10 @@
-import { type Cluster, describeBrokers, listAllGroups, type Quorum, readQuorum } from '#client';
+import { describeBrokers } from '#admin';
+import { type Cluster, listAllGroups, type Quorum, readQuorum } from '#client';
 import { readBrokerAddress, saveBrokerAddress } from '#container';
-import { ascending } from '#notation';
 import { formatAddress, nodePlatform } from '#platform';
 import { apiByKey, zeroUuid } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
+import { ascending } from '#text';
 import { CliError } from '../cli-error.ts';
 import { asCliError, withCluster } from '../common/with-cluster.ts';
 import { print, printNotice } from '../print.ts';

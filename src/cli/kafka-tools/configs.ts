@@ -1,15 +1,5 @@
-import {
-  alterQuotas,
-  alterSettings,
-  type Cluster,
-  findQuotas,
-  findUsers,
-  listTopicNames,
-  removeCredential,
-  scramMechanisms,
-  setPassword,
-  settingsOwnerCodes,
-} from '#client';
+import { alterQuotas, findQuotas, findUsers, listTopicNames, removeCredential, scramMechanisms, setPassword } from '#admin';
+import { alterSettings, type Cluster, settingsOwnerCodes } from '#client';
 import { isBeforeBrokerStart } from '#container';
 import { nodePlatform } from '#platform';
 import { KafkaError } from '#protocol';

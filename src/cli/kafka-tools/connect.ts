@@ -1,7 +1,7 @@
 import { type Cluster, readMetadata } from '#client';
 import { hasBrokerStarted, readBrokerAddress } from '#container';
-import { pluralize } from '#notation';
 import { backoffs, nodePlatform, retry } from '#platform';
+import { pluralize } from '#text';
 import { CliError } from '../cli-error.ts';
 import { readClientSettings } from '../client-settings.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';

@@ -1,8 +1,8 @@
 import { type Cluster, lookUpTopic } from '#client';
-import { parseBoolean } from '#notation';
 import { backoffs, retry, type Timer } from '#platform';
 import { KafkaError } from '#protocol';
 import { metadata } from '#protocol/apis/metadata.ts';
+import { parseBoolean } from '#text';
 import { printNotice } from '../print.ts';
 import { ByteSink, OutputClosedError } from '../records/byte-sink.ts';
 import { consumeTopic } from '../records/consume-command.ts';

@@ -1,4 +1,4 @@
-import { UserError } from '#platform';
+import { UserError } from '#util';
 import { CliError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';

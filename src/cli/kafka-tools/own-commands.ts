@@ -1,4 +1,4 @@
-import { hideSecret, quoteForShell } from '#platform/command-line.ts';
+import { hideSecret, quoteForShell } from '#util';
 import { guardTranslation } from '../own-command.ts';
 
 /**

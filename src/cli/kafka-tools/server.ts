@@ -1,4 +1,4 @@
-import { scramMechanisms } from '#client';
+import { scramMechanisms } from '#admin';
 import { type FormattedUser, saveFormattedUsers } from '#container';
 import { nodePlatform } from '#platform';
 import { print, printNotice } from '../print.ts';

@@ -1,14 +1,5 @@
-import {
-  addPartitions,
-  type Cluster,
-  createTopic,
-  type DescribedPartition,
-  deleteTopic,
-  describeSettings,
-  describeTopics,
-  listTopicNames,
-  readMetadata,
-} from '#client';
+import { type DescribedPartition, describeSettings, describeTopics, listTopicNames } from '#admin';
+import { addPartitions, type Cluster, createTopic, deleteTopic, readMetadata } from '#client';
 import { KafkaError } from '#protocol';
 import { CliError } from '../cli-error.ts';
 import { print } from '../print.ts';

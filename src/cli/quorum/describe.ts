@@ -1,6 +1,6 @@
 import { type Quorum, readQuorum } from '#client';
-import { pluralize } from '#notation';
 import { zeroUuid } from '#protocol';
+import { pluralize } from '#text';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { formatTable } from '../common/table.ts';
 import { withCluster } from '../common/with-cluster.ts';

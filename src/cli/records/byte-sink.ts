@@ -1,6 +1,6 @@
 import type { Writable } from 'node:stream';
-import { showBytes, showHeader } from '#notation';
-import { escapeTerminalSequences } from '#platform/control-characters.ts';
+import { showBytes, showHeader } from '#text';
+import { escapeTerminalSequences } from '#util';
 import { isBrokenPipe } from '../standard-output.ts';
 
 /** The program that reads stdout, for example `head`, has closed the pipe. */

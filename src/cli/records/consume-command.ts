@@ -1,16 +1,7 @@
-import {
-  type Cluster,
-  type KnownTopic,
-  type ReadBatch,
-  type ReadRange,
-  RecordDecoder,
-  readLastStableOffsets,
-  readOffsetBounds,
-  resolveRanges,
-  TopicReader,
-} from '#client';
-import type { PositionSpec } from '#notation';
+import { readLastStableOffsets, readOffsetBounds } from '#admin';
+import { type Cluster, type KnownTopic, type ReadBatch, type ReadRange, RecordDecoder, resolveRanges, TopicReader } from '#client';
 import type { LogRecord } from '#protocol';
+import type { PositionSpec } from '#text';
 import { parseInteger } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type Progress, progressBar } from '../common/progress.ts';

@@ -1,7 +1,7 @@
 import type { Isolation } from '#client';
 import { createRecordFilter, type FilterQuery, type RecordFilter } from '#client/filter/record-filter.ts';
-import type { PositionSpec } from '#notation';
 import { KafkaError } from '#protocol';
+import type { PositionSpec } from '#text';
 import { parseInteger } from '../addresses.ts';
 import { UsageError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';

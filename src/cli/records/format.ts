@@ -1,5 +1,5 @@
-import { type ByteFormat, byteFormats, type DecodedRecord, jsonOfPart, showBytes } from '#notation';
 import type { LogRecord } from '#protocol';
+import { type ByteFormat, byteFormats, type DecodedRecord, jsonOfPart, showBytes } from '#text';
 import { UsageError } from '../cli-error.ts';
 import type { ByteSink } from './byte-sink.ts';
 

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { iterateLines, LineSplitter, type ParsedRecord, recordJson } from '#client';
-import { decodeText, type GivenParts, RecordJsonError } from '#notation';
+import { decodeText, type GivenParts, RecordJsonError } from '#text';
 import { CliError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 

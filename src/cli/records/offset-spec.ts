@@ -1,5 +1,5 @@
 import type { KnownTopic } from '#client';
-import { datetimeExamples, type PositionSpec, parsePosition, parseTime, positionSyntax } from '#notation';
+import { datetimeExamples, type PositionSpec, parsePosition, parseTime, positionSyntax } from '#text';
 import { parseInteger } from '../addresses.ts';
 import { UsageError } from '../cli-error.ts';
 

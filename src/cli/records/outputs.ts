@@ -1,17 +1,8 @@
 import { styleText } from 'node:util';
 import { type RecordDecoder, recordJson } from '#client';
-import {
-  type DecodedRecord,
-  endOfString,
-  hasTooManyValues,
-  indentJson,
-  isJsonStructure,
-  jsonOfPart,
-  readableJson,
-  skipMatch,
-} from '#notation';
-import { escapeTerminalSequences } from '#platform/control-characters.ts';
 import type { LogRecord } from '#protocol';
+import { type DecodedRecord, endOfString, hasTooManyValues, indentJson, isJsonStructure, jsonOfPart, readableJson, skipMatch } from '#text';
+import { escapeTerminalSequences } from '#util';
 import { UsageError } from '../cli-error.ts';
 import { printNotice } from '../print.ts';
 import type { ByteSink } from './byte-sink.ts';

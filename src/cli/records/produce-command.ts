@@ -1,18 +1,9 @@
-import {
-  type Cluster,
-  createPartitionFinder,
-  ExactCopy,
-  type KnownTopic,
-  lookUpTopic,
-  newIdentity,
-  type ParsedRecord,
-  Partitioner,
-  Producer,
-} from '#client';
-import { formatBytes, originOfDeadLetter, pluralize } from '#notation';
-import { awaitLater, describeStandardInput, getOrInsert, ignoreError, nodePlatform, resultWithin, silentLogger } from '#platform';
-import { commandLine } from '#platform/command-line.ts';
+import { createPartitionFinder } from '#admin';
+import { type Cluster, ExactCopy, type KnownTopic, lookUpTopic, newIdentity, type ParsedRecord, Partitioner, Producer } from '#client';
+import { describeStandardInput, ignoreError, nodePlatform, resultWithin, silentLogger } from '#platform';
 import type { RecordInput } from '#protocol';
+import { formatBytes, originOfDeadLetter, pluralize } from '#text';
+import { awaitLater, commandLine, getOrInsert } from '#util';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type Progress, progressBar } from '../common/progress.ts';
 import { requireTopic } from '../common/require-topic.ts';

@@ -10,7 +10,6 @@ import {
   SchemaMismatch,
   TopicContexts,
 } from '#client';
-import type { GivenParts } from '#notation';
 import { formatAddress, programVersion } from '#platform';
 import { KafkaError } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
@@ -19,6 +18,7 @@ import type { RemoteRegistryOptions, SchemaCodecs } from '#schemas';
 import { RegistryError } from '#schemas/model/errors.ts';
 import { schemasTopic } from '#schemas/model/subjects.ts';
 import type { ClientCredentials } from '#security';
+import type { GivenParts } from '#text';
 import { parseInteger } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { registryTransport } from '../common/registry-transport.ts';

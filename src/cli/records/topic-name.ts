@@ -1,4 +1,4 @@
-import { commandLine } from '#platform/command-line.ts';
+import { commandLine } from '#util';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 

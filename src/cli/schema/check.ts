@@ -1,5 +1,5 @@
 import { type LocalSchema, resolveLocalSchema, toSchemaRequest } from '#init';
-import { nodePlatform, wait } from '#platform';
+import { nodePlatform } from '#platform';
 import {
   compareWithVersions,
   type EarlierVersion,
@@ -11,6 +11,7 @@ import {
   type SubjectVersion,
   type Version,
 } from '#schemas';
+import { wait } from '#util';
 import { CliError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printJson } from '../print.ts';

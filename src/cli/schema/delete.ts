@@ -1,5 +1,5 @@
-import { pluralize } from '#notation';
 import { ifFound, type SchemaRegistry, type Version } from '#schemas';
+import { pluralize } from '#text';
 import { confirm, confirmLoss } from '../confirm.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printJson } from '../print.ts';

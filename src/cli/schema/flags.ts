@@ -1,7 +1,7 @@
 import { readTopicContext } from '#client';
-import { findSimilarNames } from '#metadata';
 import { qualifySubject, type Version } from '#schemas';
 import { defaultContext } from '#schemas/model/subjects.ts';
+import { findSimilarNames } from '#text';
 import { CliError, UsageError } from '../cli-error.ts';
 import { withCluster } from '../common/with-cluster.ts';
 import { exitCodes } from '../exit-codes.ts';

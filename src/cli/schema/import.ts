@@ -1,7 +1,7 @@
 import { applyImport, countChanges, type ImportPlan, type ImportResult, planImport, readContent } from '#migrate/schemas/index.ts';
-import { pluralize } from '#notation';
 import { nodePlatform } from '#platform';
 import { RegistryError, type SchemaRegistry } from '#schemas';
+import { pluralize } from '#text';
 import { CliError } from '../cli-error.ts';
 import { type Progress, progressBar } from '../common/progress.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';

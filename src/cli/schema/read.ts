@@ -1,5 +1,5 @@
-import { indentJson } from '#notation';
 import { listAllVersions, type SchemaContent, type SchemaId, type SchemaRegistry, type SubjectVersion } from '#schemas';
+import { indentJson } from '#text';
 import { CliError, UsageError } from '../cli-error.ts';
 import { formatTable } from '../common/table.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';

@@ -8,9 +8,9 @@ import {
   type LocalSchema,
   resolveImports,
 } from '#init';
-import { decodeText } from '#notation';
 import { DiskError, nodePlatform } from '#platform';
 import { RegistryError, schemaTypes } from '#schemas';
+import { decodeText } from '#text';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { readChoice, readSubject, type SubjectFlags } from './flags.ts';

@@ -1,8 +1,9 @@
-import { type Cluster, describeBrokers } from '#client';
+import { describeBrokers } from '#admin';
+import type { Cluster } from '#client';
 import { copyRecords, findOrCreateTarget, type StartedCopy, startCopy } from '#migrate/copy/index.ts';
-import { pluralize, splitList } from '#notation';
-import { commandLine } from '#platform/command-line.ts';
 import { zeroUuid } from '#protocol';
+import { pluralize, splitList } from '#text';
+import { commandLine } from '#util';
 import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { progressBar } from '../common/progress.ts';

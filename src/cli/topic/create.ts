@@ -1,5 +1,5 @@
-import { pluralize } from '#notation';
 import { createTopics } from '#protocol/apis/create-topics.ts';
+import { pluralize } from '#text';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { kafkaErrorAsCliError } from '../common/kafka-failure.ts';
 import { withCluster } from '../common/with-cluster.ts';

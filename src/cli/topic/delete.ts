@@ -1,6 +1,7 @@
-import { type Cluster, findTopics, listTopicNames, readPartitionTotals, sumTotals } from '#client';
-import { pluralize } from '#notation';
+import { findTopics, listTopicNames, readPartitionTotals, sumTotals } from '#admin';
+import type { Cluster } from '#client';
 import { deleteTopics } from '#protocol/apis/delete-topics.ts';
+import { pluralize } from '#text';
 import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { topicNotFoundMessage } from '../common/did-you-mean.ts';

@@ -1,17 +1,16 @@
 import {
-  type Cluster,
   countRecords,
   type DescribedTopic,
   describeTopics,
-  exactJson,
   hasReplicaOutsideIsr,
   isSystemTopic,
   listTopicNames,
   readMoves,
   readPartitionTotals,
   sumTotals,
-} from '#client';
-import { pluralize } from '#notation';
+} from '#admin';
+import { type Cluster, exactJson } from '#client';
+import { pluralize } from '#text';
 import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { topicNotFoundMessage } from '../common/did-you-mean.ts';

@@ -1,6 +1,7 @@
-import { type Cluster, deleteRecordsBefore, exactJson, isSystemTopic, readPartitionTotals, readTopicSettings, sumTotals } from '#client';
-import { pluralize, splitList } from '#notation';
-import { commandLine } from '#platform/command-line.ts';
+import { isSystemTopic, readPartitionTotals, sumTotals } from '#admin';
+import { type Cluster, deleteRecordsBefore, exactJson, readTopicSettings } from '#client';
+import { pluralize, splitList } from '#text';
+import { commandLine } from '#util';
 import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { kafkaErrorAsCliError } from '../common/kafka-failure.ts';

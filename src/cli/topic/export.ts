@@ -1,9 +1,9 @@
 import { extname } from 'node:path';
+import { commitAsNonMember, findUnfinishedRestore } from '#admin';
+import { type ExportFormat, ExportSchemas, exportFormats, RowWriter } from '#admin/export/index.ts';
 import {
   type Cluster,
-  commitAsNonMember,
   committedOffsets,
-  findUnfinishedRestore,
   type KnownTopic,
   type ReadBatch,
   type ReadRange,
@@ -11,10 +11,9 @@ import {
   type SchemaAccess,
   TopicReader,
 } from '#client';
-import { type ExportFormat, ExportSchemas, exportFormats, RowWriter } from '#client/export/index.ts';
-import { pluralize } from '#notation';
 import { ignoreError, nodePlatform } from '#platform';
 import { type LogRecord, minOffset } from '#protocol';
+import { pluralize } from '#text';
 import { CliError, UsageError } from '../cli-error.ts';
 import { progressBar } from '../common/progress.ts';
 import { requireTopic } from '../common/require-topic.ts';

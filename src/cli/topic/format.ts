@@ -1,5 +1,5 @@
-import type { TopicTotals } from '#client';
-import { formatBytes, pluralize } from '#notation';
+import type { TopicTotals } from '#admin';
+import { formatBytes, pluralize } from '#text';
 
 /** Formats a number for a table cell, with a question mark if it is unknown. */
 export function formatKnown(value: bigint | null): string {

@@ -1,4 +1,5 @@
-import { exactJson, isSystemTopic, type ListedTopic, listTopicNames, listTopics, readPartitionTotals, sumTotals } from '#client';
+import { isSystemTopic, type ListedTopic, listTopicNames, listTopics, readPartitionTotals, sumTotals } from '#admin';
+import { exactJson } from '#client';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { formatTable } from '../common/table.ts';
 import { withCluster } from '../common/with-cluster.ts';

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { type Cluster, type DescribedTopic, describeTopics, exactJson, nameOf } from '#client';
+import { type DescribedTopic, describeTopics } from '#admin';
 import {
   executeRecoveries,
   type Failures,
@@ -10,7 +10,8 @@ import {
   planRecoveries,
   type Recovery,
   type Replica,
-} from '#client/recover/index.ts';
+} from '#admin/recover/index.ts';
+import { type Cluster, exactJson, nameOf } from '#client';
 import { parseInteger } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';

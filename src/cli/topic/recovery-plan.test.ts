@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import type { LiveReplica, OfflinePartition, Replica } from '#client/recover/index.ts';
-import { planRecovery } from '#client/recover/index.ts';
+import { type LiveReplica, type OfflinePartition, planRecovery, type Replica } from '#admin/recover/index.ts';
 import { planAsText } from './recovery-plan.ts';
 
 const down: Replica = { broker: 1, state: 'down', problem: null };

@@ -1,6 +1,5 @@
 /** Formats the recovery plan of an offline partition as text. Offset ranges include both ends. */
 
-import { nameOf } from '#client';
 import {
   type DamagePlan,
   type Election,
@@ -12,9 +11,10 @@ import {
   type OfflinePartition,
   type Plan,
   type Replica,
-} from '#client/recover/index.ts';
-import { escapeControlCharacters } from '#platform/control-characters.ts';
+} from '#admin/recover/index.ts';
+import { nameOf } from '#client';
 import type { OffsetRange } from '#storage';
+import { escapeControlCharacters } from '#util';
 import { formatTable } from '../common/table.ts';
 
 const conditions: Readonly<Record<Replica['state'], string>> = {

@@ -1,5 +1,6 @@
-import { countOffsets, exactJson, type LetterRange, type ResendResult, resendDeadLetters } from '#client';
-import { pluralize } from '#notation';
+import { countOffsets, type LetterRange, type ResendResult, resendDeadLetters } from '#admin';
+import { exactJson } from '#client';
+import { pluralize } from '#text';
 import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { requireTopic } from '../common/require-topic.ts';

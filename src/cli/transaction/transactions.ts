@@ -1,24 +1,18 @@
 import {
   abortHangingTransaction,
   abortTransaction,
-  type Cluster,
-  describeListedTransactions,
-  exactJson,
   findHangingTransactions,
   hangingTransactionAsJson,
   inspectTransaction,
-  isOpenTransaction,
-  listAllTransactions,
-  nameOf,
   planAbort,
   planHangingAbort,
   type TransactionStart,
   transactionAsJson,
-} from '#client';
-import { formatDuration, pluralize } from '#notation';
-import { escapeControlCharacters } from '#platform';
-import { commandLine } from '#platform/command-line.ts';
+} from '#admin';
+import { type Cluster, describeListedTransactions, exactJson, isOpenTransaction, listAllTransactions, nameOf } from '#client';
 import { KafkaError } from '#protocol';
+import { formatDuration, pluralize } from '#text';
+import { commandLine, escapeControlCharacters } from '#util';
 import { CliError, UsageError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { notFoundMessage } from '../common/did-you-mean.ts';

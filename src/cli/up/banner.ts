@@ -1,5 +1,5 @@
 import { formatAddress } from '#platform';
-import { quoteForShell } from '#platform/command-line.ts';
+import { quoteForShell } from '#util';
 import type { ClusterPlan } from './up-options.ts';
 
 /** The text that `up` prints when all brokers are ready. */

@@ -1,7 +1,7 @@
 import { EffectiveConfigs, MetadataLoader } from '#metadata';
-import { ascending } from '#notation';
 import { ignoreError, type Platform } from '#platform';
 import { readStoredMetadata } from '#raft';
+import { ascending } from '#text';
 import { UsageError } from '../cli-error.ts';
 import { idsWithData, nameBrokers } from '../data-directories.ts';
 import type { ClusterPlan } from './up-options.ts';

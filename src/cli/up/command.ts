@@ -1,4 +1,4 @@
-import { hideSecret, quoteForShell } from '#platform/command-line.ts';
+import { hideSecret, quoteForShell } from '#util';
 import { addBrokerOptions } from '../broker/flags.ts';
 import { CliError } from '../cli-error.ts';
 import { exitCodes, exitCodesHelp } from '../exit-codes.ts';

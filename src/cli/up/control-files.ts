@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { type DiskLock, ignoreError, inspectDirectoryLock, type Platform, readTextIfExists, sleep } from '#platform';
-import { commandLine } from '#platform/command-line.ts';
 import { checkFormatAndLock } from '#storage';
+import { commandLine } from '#util';
 import { defaultDataDirectory } from '../data-directories.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import type { UpFlags } from './up-options.ts';

@@ -1,9 +1,9 @@
 /** `up --detach` and `down`. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { parseDuration } from '#notation';
 import { inspectDirectoryLock, nodePlatform, openLogFile, type Platform, sleep } from '#platform';
 import { ownCommand } from '#supervisor';
+import { parseDuration } from '#text';
 import { CliError, UsageError } from '../cli-error.ts';
 import { checkClusterDirectory, idsWithData } from '../data-directories.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';

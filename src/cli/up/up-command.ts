@@ -1,7 +1,7 @@
 import { expectBrokers, runsInImage, saveBrokerAddress } from '#container/status.ts';
 import { type Clock, DiskError, nodePlatform, type Platform, sleep } from '#platform';
-import { commandLine } from '#platform/command-line.ts';
 import { type PlannedBroker, type SupervisedBroker, superviseBrokers } from '#supervisor';
+import { commandLine } from '#util';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation, printNotice } from '../print.ts';
 import { keepProcessAlive, onStopSignals } from '../signals.ts';

@@ -1,9 +1,9 @@
 import type { EnvironmentSettings } from '#container';
-import { namesPipe } from '#notation';
 import { type Disk, loopbackHosts, maxPort } from '#platform';
-import { commandLine } from '#platform/command-line.ts';
 import type { SecurityFiles } from '#security';
 import { containerMemoryNotes, containerMemoryPerBroker, heapLimitEnvironment, type PlannedBroker } from '#supervisor';
+import { namesPipe } from '#text';
+import { commandLine } from '#util';
 import { parseInteger, parsePort } from '../addresses.ts';
 import type { SharedBrokerFlags } from '../broker/flags.ts';
 import { parseAdvertise } from '../broker/listeners.ts';

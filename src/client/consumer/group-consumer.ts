@@ -1,6 +1,7 @@
-import { backoffMs, backoffs, ignoreError, NetworkError, Semaphore, securityErrorOf, sleep, type Timer } from '#platform';
+import { backoffMs, backoffs, ignoreError, NetworkError, securityErrorOf, sleep, type Timer } from '#platform';
 import { KafkaError, type LogRecord } from '#protocol';
 import { consumerGroupHeartbeat } from '#protocol/apis/consumer-group-heartbeat.ts';
+import { Semaphore } from '#util';
 import type { Cluster } from '../cluster.ts';
 import { decodeBatches } from '../committed-records.ts';
 import { coordinatorOf, sendToCoordinator } from '../coordinator.ts';

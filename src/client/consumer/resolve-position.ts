@@ -1,4 +1,4 @@
-import type { PositionSpec } from '#notation';
+import type { PositionSpec } from '#text';
 import type { Cluster } from '../cluster.ts';
 import { describeGroup } from '../groups/describe-groups.ts';
 import { committedOffsets } from '../groups/offsets.ts';

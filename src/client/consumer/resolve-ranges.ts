@@ -1,4 +1,4 @@
-import type { PositionSpec } from '#notation';
+import type { PositionSpec } from '#text';
 import type { Cluster } from '../cluster.ts';
 import type { Isolation } from '../list-offsets.ts';
 import { type KnownTopic, nameOf } from '../metadata.ts';

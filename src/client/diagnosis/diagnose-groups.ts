@@ -1,11 +1,11 @@
-import { chunksOf } from '#notation';
-import { IdMap } from '#platform';
 import { describeGroupHistory, type GroupHistory } from '#protocol/extensions/group-history.ts';
-import { readPartitionSizes } from '../admin/log-dirs.ts';
-import { readTopicSettings, requestSettings } from '../admin/settings.ts';
+import { chunksOf } from '#text';
+import { IdMap } from '#util';
 import { type Cluster, ClusterWithTimeouts, ifAvailable } from '../cluster.ts';
 import { hasWaitingRecords } from '../groups/lag.ts';
 import { nameOf } from '../metadata.ts';
+import { readPartitionSizes } from '../requests/log-dirs.ts';
+import { readTopicSettings, requestSettings } from '../requests/settings.ts';
 import { describeTransactionsOfProducers } from '../transactions/describe-transactions.ts';
 import { findOpenTransactions, listProducers } from '../transactions/open-transactions.ts';
 import { type GroupFacts, type GroupPosition, type GroupToDiagnose, isBlocked, isOvertaken, type Verdict } from './facts.ts';

@@ -1,6 +1,6 @@
-import { formatBrokerIds, formatBytes, formatDuration, listFirst, pluralize, resendGroupOf } from '#notation';
-import { commandLine } from '#platform/command-line.ts';
 import { awayAfterMs, type PartitionFacts, slowestUsualCommitMs } from '#protocol/extensions/group-history.ts';
+import { formatBrokerIds, formatBytes, formatDuration, listFirst, pluralize, resendGroupOf } from '#text';
+import { commandLine } from '#util';
 import { hasWaitingRecords } from '../groups/lag.ts';
 import { nameOf } from '../metadata.ts';
 import {

@@ -1,7 +1,7 @@
-import { allElements, hasTooManyValues, type JsonStep, parseJsonPath } from '#notation';
 import { KafkaError } from '#protocol/records/index.ts';
 import { compareNumbers, parseExactNumber } from '#schemas/json-text/numbers.ts';
 import { parseTimestamp } from '#schemas/json-text/times.ts';
+import { allElements, hasTooManyValues, type JsonStep, parseJsonPath } from '#text';
 import { exactJson } from '../exact-json.ts';
 import { TextPattern } from './text-pattern.ts';
 

@@ -1,5 +1,5 @@
-import { type DecodedRecord, jsonOfPart } from '#notation';
 import { KafkaError, type LogRecord } from '#protocol/records/index.ts';
+import { type DecodedRecord, jsonOfPart } from '#text';
 import { createJsonFilter, findTextOfOperand, findTextOfPath, parseJsonCondition } from './json-condition.ts';
 import { maxPatternBytes, TextPattern } from './text-pattern.ts';
 

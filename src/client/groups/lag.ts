@@ -1,4 +1,4 @@
-import { getOrInsert } from '#platform';
+import { getOrInsert } from '#util';
 import { type Cluster, ClusterWithTimeouts } from '../cluster.ts';
 import { earliestTimestamp, findOffsets, type Isolation, latestTimestamp } from '../list-offsets.ts';
 import { nameOf, type TopicPartition } from '../metadata.ts';

@@ -1,6 +1,6 @@
-import { chunksOf } from '#notation';
 import { errorSentence, KafkaError } from '#protocol';
 import { listGroups } from '#protocol/apis/list-groups.ts';
+import { chunksOf } from '#text';
 import { type Cluster, maxConcurrentBrokers } from '../cluster.ts';
 import { listFromEachBroker } from '../read-metadata.ts';
 import { emptyIfRetriable, withRetry } from '../retry.ts';

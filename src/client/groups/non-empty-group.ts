@@ -1,5 +1,5 @@
-import { listFirst, pluralize } from '#notation';
 import { KafkaError } from '#protocol';
+import { listFirst, pluralize } from '#text';
 import type { DescribedGroup } from './describe-groups.ts';
 
 const maxListedMembers = 3;

@@ -1,4 +1,4 @@
-import { getOrInsert } from '#platform';
+import { getOrInsert } from '#util';
 import type { Cluster } from '../cluster.ts';
 import type { GroupPosition, Verdict } from '../diagnosis/facts.ts';
 import { nameOf, type TopicPartition } from '../metadata.ts';

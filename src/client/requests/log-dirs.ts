@@ -1,7 +1,7 @@
-import { chunksOf } from '#notation';
 import { NetworkError } from '#platform';
 import { errorSentence, KafkaError } from '#protocol';
 import { type DescribeLogDirsResponse, describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
+import { chunksOf } from '#text';
 import { type Cluster, maxConcurrentBrokers } from '../cluster.ts';
 import { readMetadata } from '../read-metadata.ts';
 

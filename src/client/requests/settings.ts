@@ -1,4 +1,3 @@
-import { chunksOf } from '#notation';
 import { KafkaError, type RequestInput } from '#protocol';
 import { type DescribeConfigsResponse, describeConfigs } from '#protocol/apis/describe-configs.ts';
 import {
@@ -6,6 +5,7 @@ import {
   type IncrementalAlterConfigsResponse,
   incrementalAlterConfigs,
 } from '#protocol/apis/incremental-alter-configs.ts';
+import { chunksOf } from '#text';
 import type { Cluster } from '../cluster.ts';
 import { sendToController } from './controller.ts';
 import { createRequestError } from './request-error.ts';

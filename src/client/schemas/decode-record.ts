@@ -1,7 +1,8 @@
 /** Decodes records whose schemas are already known. The thread that searches records also loads this file, so it imports little. */
-import type { DecodedRecord } from '#notation';
+
 import type { ParsedSchema } from '#schemas/model/format.ts';
 import { findPayload, type RecordPart } from '#schemas/model/wire.ts';
+import type { DecodedRecord } from '#text';
 import { decodePart } from './payload-tasks.ts';
 
 export const recordParts = ['key', 'value'] as const;

@@ -1,8 +1,9 @@
 /** Describes work on one payload as plain data, so that the main thread and the record thread run the same tasks. */
-import { type DecodedPart, isNestedDeeper, maxEmbeddedDepth } from '#notation';
+
 import { PayloadError, PayloadLimitError } from '#schemas/model/errors.ts';
 import type { ParsedSchema } from '#schemas/model/format.ts';
 import type { NamedPayload } from '#schemas/model/wire.ts';
+import { type DecodedPart, isNestedDeeper, maxEmbeddedDepth } from '#text';
 
 export type PayloadSchema = Pick<ParsedSchema, 'type' | 'decode'> &
   Partial<Pick<ParsedSchema, 'validate' | 'encode' | 'example' | 'recordNameOf'>>;

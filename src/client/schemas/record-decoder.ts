@@ -1,9 +1,10 @@
-import type { DecodedRecord } from '#notation';
-import { BoundedMap, type Clock, TokenBucket } from '#platform';
+import type { Clock } from '#platform';
 import type { Codec, SchemaCodecs } from '#schemas';
 import { RegistryError } from '#schemas/model/errors.ts';
 import { qualifySubject } from '#schemas/model/subjects.ts';
 import { findPayload, type RecordPart, type SchemaId } from '#schemas/model/wire.ts';
+import type { DecodedRecord } from '#text';
+import { BoundedMap, TokenBucket } from '#util';
 import type { PayloadRunner } from '../thread/payload-runner.ts';
 import { type FoundSchema, namesSchema, type RecordBytes, type RecordSchemas } from './decode-record.ts';
 

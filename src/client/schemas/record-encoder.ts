@@ -1,11 +1,12 @@
 import { isUtf8 } from 'node:buffer';
-import type { GivenJson, GivenParts, SchemaName } from '#notation';
-import { ignoreError, type Task, wait } from '#platform';
+import { ignoreError } from '#platform';
 import type { Codec, SchemaCodecs } from '#schemas';
 import { PayloadError, RegistryError } from '#schemas/model/errors.ts';
 import { subjectOfReference } from '#schemas/model/references.ts';
 import { defaultContext, qualifySubject, splitSubject, topicContextConfig } from '#schemas/model/subjects.ts';
 import { addIdPrefix, createGuidHeader, type RecordPart, type SchemaId, schemaIdHeaders } from '#schemas/model/wire.ts';
+import type { GivenJson, GivenParts, SchemaName } from '#text';
+import { type Task, wait } from '#util';
 import type { ParsedRecord } from '../record-json.ts';
 import { recordParts } from './decode-record.ts';
 import { type SchemaAccess, unknownSchemaMessage } from './record-decoder.ts';

@@ -1,7 +1,7 @@
-import { BoundedMap } from '#platform';
 import { contextOfSetting, defaultContext, topicContextConfig } from '#schemas/model/subjects.ts';
-import { readTopicSettings } from '../admin/settings.ts';
+import { BoundedMap } from '#util';
 import type { Cluster } from '../cluster.ts';
+import { readTopicSettings } from '../requests/settings.ts';
 import { withRetry } from '../retry.ts';
 
 const maxAgeMs = 5_000;

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
-import { finishSteps, NodeClock } from '#platform';
+import { NodeClock } from '#platform';
 import { PayloadError, parseSchema, type SchemaType } from '#schemas';
 import { PayloadLimitError } from '#schemas/model/errors.ts';
+import { finishSteps } from '#util';
 import { SharingRunner } from './payload-runner.ts';
 
 function codecOf(type: SchemaType, schema: unknown) {

@@ -1,9 +1,9 @@
-import { type DecodedPart, jsonOfPart } from '#notation';
 import type { Clock } from '#platform';
 import { KafkaError } from '#protocol';
 import { PayloadError, PayloadLimitError } from '#schemas/model/errors.ts';
 import type { SchemaText } from '#schemas/model/format.ts';
 import { interrupted, tryBriefly } from '#schemas/model/payload-work.ts';
+import { type DecodedPart, jsonOfPart } from '#text';
 import { type PayloadResult, type PayloadSchema, type PayloadTask, runPayloadTask } from '../schemas/payload-tasks.ts';
 import { runInRecordThread } from './record-thread.ts';
 import { toSentSchema } from './sent-schemas.ts';

@@ -1,6 +1,7 @@
 /** The thread for long work on records. All brokers of a process share it, and their users take turns. */
-import { BackgroundThread, ignoreError, isThreadOutOfMemory, Semaphore } from '#platform';
+import { BackgroundThread, ignoreError, isThreadOutOfMemory } from '#platform';
 import { KafkaError } from '#protocol';
+import { Semaphore } from '#util';
 import type { ThreadMessage, ThreadOutcome, ThreadTasks } from './thread-tasks.ts';
 
 /**

@@ -1,4 +1,3 @@
-import { finishSteps, type Steps } from '#platform/steps.ts';
 import {
   type AbortedTransaction,
   batchesIn,
@@ -8,6 +7,7 @@ import {
   type RecordBatch,
   type RecordReader,
 } from '#protocol/records/index.ts';
+import { finishSteps, type Steps } from '#util';
 import type { OffsetSpan, ReadBatch } from '../committed-records.ts';
 import { createRecordFilter, type FilterQuery, type RecordFilter } from '../filter/record-filter.ts';
 import { mayNameSchemas, type SearchDecoder, type SearchSchema } from './search-decoder.ts';

@@ -1,9 +1,9 @@
 /** Decodes records in the thread that searches them. */
 
-import type { DecodedRecord } from '#notation';
 import type { LogRecord } from '#protocol/records/index.ts';
 import type { ParsedSchema } from '#schemas/model/format.ts';
 import { findPayload, idPrefixLength, type RecordPart, type SchemaId } from '#schemas/model/wire.ts';
+import type { DecodedRecord } from '#text';
 import { decodeRecord, recordParts } from '../schemas/decode-record.ts';
 import { parseOnce, type SentSchema } from './sent-schemas.ts';
 

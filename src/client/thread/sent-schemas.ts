@@ -1,7 +1,7 @@
 /** A parsed schema cannot be sent to another thread. So each task carries the schema's text, and the thread parses each text once. */
 import { getHeapStatistics } from 'node:v8';
-import { finishSteps } from '#platform/steps.ts';
 import type { ParsedSchema, SchemaText } from '#schemas/model/format.ts';
+import { finishSteps } from '#util';
 
 /** Total length of the schemas that stay parsed between tasks. A character takes up to 50 bytes, so they fit a quarter of the heap. */
 const maxParsedLength = Math.min(4_000_000, getHeapStatistics().heap_size_limit / 200);

@@ -1,9 +1,9 @@
 /** Transactions as their coordinators know them (ListTransactions and DescribeTransactions, KIP-664). */
 
-import { chunksOf } from '#notation';
 import { errorSentence, KafkaError } from '#protocol';
 import { describeTransactions } from '#protocol/apis/describe-transactions.ts';
 import { listTransactions } from '#protocol/apis/list-transactions.ts';
+import { chunksOf } from '#text';
 import { type Cluster, maxConcurrentBrokers } from '../cluster.ts';
 import { coordinatorOf } from '../coordinator.ts';
 import type { TopicPartition } from '../metadata.ts';

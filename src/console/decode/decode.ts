@@ -1,4 +1,4 @@
-import { byteFormats, isJsonStructure, showBytes } from '#notation';
+import { byteFormats, isJsonStructure, showBytes } from '#text';
 import { api } from '../api.ts';
 import { toBase64 } from './bytes.ts';
 import { DecodeQueue } from './decode-queue.ts';

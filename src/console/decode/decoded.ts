@@ -1,5 +1,5 @@
 /** Types that tests in Node.js can use without the types of the DOM. */
-import type { ShownBytes } from '#notation';
+import type { ShownBytes } from '#text';
 
 export interface Decoded extends ShownBytes {
   /** Id or GUID in the schema registry. */

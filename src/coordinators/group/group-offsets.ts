@@ -1,5 +1,5 @@
-import type { Steps } from '#platform';
 import { type ErrorName, KafkaError } from '#protocol';
+import type { Steps } from '#util';
 import type { DecisionContext, TransactionProducer } from '../runtime/index.ts';
 import type { DecisionBuilder, GroupDecision } from './decision-builder.ts';
 import type { OffsetCommitter, TopicToCommit } from './group.ts';

@@ -1,5 +1,5 @@
-import { IdMap } from '#platform';
 import { KafkaError } from '#protocol';
+import { IdMap } from '#util';
 import { type DecisionContext, type EndTransactionMarker, type RecordPosition, StateSize } from '../runtime/index.ts';
 import { ClassicGroup } from './classic/classic-group.ts';
 import { ConsumerGroup } from './consumer/consumer-group.ts';

@@ -1,6 +1,6 @@
-import type { Steps } from '#platform';
 import type { ErrorName } from '#protocol';
 import type { OffsetCommitValueInput } from '#protocol/stored/offsets.ts';
+import type { Steps } from '#util';
 import type { DecisionBuilder } from './decision-builder.ts';
 import type { TopicToCommit } from './group.ts';
 

@@ -1,5 +1,5 @@
-import { getOrInsert, type Steps } from '#platform';
 import { type ErrorName, zeroUuid } from '#protocol';
+import { getOrInsert, type Steps } from '#util';
 import type { CommittedOffset, GroupOffsetStore } from './offsets.ts';
 
 export interface TopicToFetch {

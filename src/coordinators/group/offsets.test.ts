@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Steps } from '#platform';
 import { zeroUuid } from '#protocol';
+import type { Steps } from '#util';
 import type { DecisionContext } from '../runtime/index.ts';
 import type { GroupDecision } from './decision-builder.ts';
 import type { GroupCoordinator } from './group-coordinator.ts';

@@ -1,6 +1,6 @@
-import { getOrInsert, IdMap, IdSet } from '#platform';
 import { zeroUuid } from '#protocol';
 import type { OffsetCommitValueInput } from '#protocol/stored/offsets.ts';
+import { getOrInsert, IdMap, IdSet } from '#util';
 import type { EndTransactionMarker, RecordPosition, StateSize } from '../runtime/index.ts';
 import type { OffsetRecord } from './records.ts';
 import { offsetBytes } from './state-bytes.ts';

@@ -1,7 +1,6 @@
 /** A group coordinator with a simulated clock and an in-memory log, for tests only. */
 
 import { emptyImage, type TopicImage } from '#metadata';
-import { finishSteps } from '#platform';
 import { encodeMessage, KafkaError, withDefaults } from '#protocol';
 import {
   type ConsumerGroupHeartbeatRequestInput,
@@ -15,6 +14,7 @@ import {
   consumerProtocolAssignment,
   consumerProtocolSubscription,
 } from '#protocol/stored/consumer-protocol.ts';
+import { finishSteps } from '#util';
 import { type Decide, type DecisionContext, type EndTransactionMarker, StateMemory } from '../runtime/index.ts';
 import type { GroupConfig, StreamsGroupConfig } from './config.ts';
 import type { GroupDecision, TopicsImage } from './decision-builder.ts';

@@ -1,4 +1,5 @@
-import { backoffMs, backoffs, IdMap } from '#platform';
+import { backoffMs, backoffs } from '#platform';
+import { IdMap } from '#util';
 import { Deadlines } from '../runtime/index.ts';
 import type { DecisionBuilder } from './decision-builder.ts';
 

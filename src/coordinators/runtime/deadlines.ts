@@ -1,4 +1,4 @@
-import { Heap, IdMap } from '#platform';
+import { Heap, IdMap } from '#util';
 
 interface Deadline {
   readonly key: string;

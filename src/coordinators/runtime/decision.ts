@@ -1,5 +1,5 @@
-import type { MaybeSteps } from '#platform';
 import type { KafkaError } from '#protocol';
+import type { MaybeSteps } from '#util';
 
 /** Current time for a request or timer. Passed to the coordinator, which does not read the clock, so that tests can simulate time. */
 export interface CurrentTime {

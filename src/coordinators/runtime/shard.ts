@@ -1,6 +1,7 @@
 import assert, { AssertionError } from 'node:assert/strict';
-import { backoffMs, backoffs, type Clock, type Logger, type Steps, type Timer } from '#platform';
+import { backoffMs, backoffs, type Clock, type Logger, type Timer } from '#platform';
 import { asKafkaError, buildEndTransactionMarker, type ErrorName, KafkaError, RecordBatchBuilder } from '#protocol';
+import type { Steps } from '#util';
 import type { CoordinatorCore, CoordinatorLog, EndTransactionMarker, RecordCodec } from './core.ts';
 import type { Decide, Decision, DecisionContext, DeferredResponse, RequestId } from './decision.ts';
 import { loadCoordinator } from './load.ts';

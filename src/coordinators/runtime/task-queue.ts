@@ -1,4 +1,5 @@
-import type { Scheduler, Steps } from '#platform';
+import type { Scheduler } from '#platform';
+import type { Steps } from '#util';
 
 /** A request or event that a coordinator processes. */
 export interface Task {

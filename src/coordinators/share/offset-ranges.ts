@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { firstIndexWhere } from '#platform';
+import { firstIndexWhere } from '#util';
 
 /**
  * A list of adjacent offset ranges, in order. Ranges are split where a change starts or ends, and merged when they become equal, so the list

@@ -1,5 +1,5 @@
-import { idKey } from '#platform';
 import { KafkaError } from '#protocol';
+import { idKey } from '#util';
 import {
   type CoordinatorCore,
   type Decision,

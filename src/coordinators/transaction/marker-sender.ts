@@ -1,6 +1,7 @@
-import { backoffMs, backoffs, type Clock, getOrInsert, IdMap, type Logger, type Timer } from '#platform';
+import { backoffMs, backoffs, type Clock, type Logger, type Timer } from '#platform';
 import type { ErrorName } from '#protocol';
 import type { WriteTxnMarkersRequestInput, WriteTxnMarkersResponse } from '#protocol/apis/write-txn-markers.ts';
+import { getOrInsert, IdMap } from '#util';
 import type { MarkersToWrite } from './decision.ts';
 
 export interface MarkerSenderOptions {

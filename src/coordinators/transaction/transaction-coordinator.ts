@@ -1,5 +1,5 @@
-import { IdMap, IdSet } from '#platform';
 import { KafkaError } from '#protocol';
+import { IdMap, IdSet } from '#util';
 import { type CoordinatorCore, type DecisionContext, StateMemory, StateSize } from '../runtime/index.ts';
 import { type AddPartitionsRequest, addPartitions, verifyPartition } from './add-partitions.ts';
 import {

@@ -1,6 +1,7 @@
 /** The parameters of every public method, for `checkMethods`. */
-import { builtInTypeOf, isBytes } from '#platform';
+
 import { apiNames, errorNames } from '#protocol';
+import { builtInTypeOf, isBytes } from '#util';
 import { type ExploreOptions, faultKinds } from '../explore/api.ts';
 import type { Fault } from '../fault.ts';
 import { OptionError } from '../option-error.ts';

@@ -2,7 +2,7 @@
  * Validation rules for the arguments of the public API, because JavaScript callers have no type check. The rules are hand-written, because
  * a schema library would slow down every start.
  */
-import { builtInTypeOf } from '#platform';
+import { builtInTypeOf } from '#util';
 import { suggestNames } from '../names.ts';
 import { OptionError } from '../option-error.ts';
 

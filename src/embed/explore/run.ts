@@ -1,10 +1,11 @@
 import type { InterceptedRequest, Outcome } from '#broker';
 import { type DescribedGroup, nameOf } from '#client';
 import { isInternalTopic } from '#metadata';
-import { pluralize } from '#notation';
-import { getOrInsert, sleep } from '#platform';
+import { sleep } from '#platform';
 import type { FetchResponse } from '#protocol/apis/fetch.ts';
 import type { OffsetFetchResponse } from '#protocol/apis/offset-fetch.ts';
+import { pluralize } from '#text';
+import { getOrInsert } from '#util';
 import type { DirectCluster } from '../direct-cluster.ts';
 import { explainLag, findObstacle } from '../group-progress.ts';
 import { describeAllGroups, removeMembers } from '../groups.ts';

@@ -1,11 +1,11 @@
 import type { InterceptedRequest } from '#broker';
 import { nameOf } from '#client';
-import { pluralize } from '#notation';
-import { getOrInsert } from '#platform';
 import { batchesIn, type ErrorName } from '#protocol';
 import type { FetchRequest, FetchResponse } from '#protocol/apis/fetch.ts';
 import type { OffsetFetchRequest, OffsetFetchResponse } from '#protocol/apis/offset-fetch.ts';
 import type { ProduceRequest } from '#protocol/apis/produce.ts';
+import { pluralize } from '#text';
+import { getOrInsert } from '#util';
 import type { DirectCluster } from '../direct-cluster.ts';
 
 /** Records of one partition in a fetch response. Offsets count from the start of the partition, so that they are equal in all runs. */

@@ -1,4 +1,4 @@
-import { removeAcls, removeCredential, toAclFilters } from '#client';
+import { removeAcls, removeCredential, toAclFilters } from '#admin';
 import type { Description } from '#init';
 import { quotaEntityParts, scramMechanismCodes } from '#metadata';
 import { KafkaError } from '#protocol';

@@ -1,5 +1,5 @@
 import Type from 'typebox';
-import { readBackupStatus } from '#client';
+import { readBackupStatus } from '#admin';
 import { backupStates } from '#protocol/extensions/describe-backup.ts';
 import { HttpProblem } from '../errors/problem.ts';
 import { jsonRoute, type Route } from '../route/route.ts';

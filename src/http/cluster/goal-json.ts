@@ -1,5 +1,5 @@
 import Type, { type Static } from 'typebox';
-import type { GoalPlan, GoalProgress } from '#client';
+import type { GoalPlan, GoalProgress } from '#admin';
 import { maxListedMoves } from '#protocol/extensions/cluster-goals.ts';
 import { Int64, nullable } from '../route/schemas.ts';
 

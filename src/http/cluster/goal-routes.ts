@@ -1,7 +1,7 @@
 import Type, { type Static } from 'typebox';
-import { alterGoals, type GoalRequest, readGoalProgress } from '#client';
-import { pluralize } from '#notation';
+import { alterGoals, type GoalRequest, readGoalProgress } from '#admin';
 import { KafkaError } from '#protocol';
+import { pluralize } from '#text';
 import { HttpProblem } from '../errors/problem.ts';
 import type { RouteContext } from '../route/context.ts';
 import { jsonRoute, type Route } from '../route/route.ts';

@@ -1,6 +1,6 @@
 import type { FastifyRequest } from 'fastify';
 import Type from 'typebox';
-import { readHealth } from '#client/health/read-health.ts';
+import { readHealth } from '#admin/health/read-health.ts';
 import { describeKind, describeTrouble, healthLevels, levelOf, type Problem, problemKinds, withoutNames } from '#metadata';
 import { sleep } from '#platform';
 import { asSentence } from '#protocol';

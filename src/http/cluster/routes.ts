@@ -1,6 +1,7 @@
 import Type from 'typebox';
+import { describeBrokers } from '#admin';
 import type { Cluster } from '#client';
-import { describeBrokers, describeLogDirectories, type LogDirectory, type Quorum, readQuorum } from '#client';
+import { describeLogDirectories, type LogDirectory, type Quorum, readQuorum } from '#client';
 import { NetworkError, programVersion } from '#platform';
 import { KafkaError } from '#protocol';
 import { isAnonymous } from '#transport';

@@ -1,5 +1,6 @@
 import Type, { type Static, type TObject } from 'typebox';
-import { alterSettings, type Cluster, describeBrokers, describeSettings, type Setting, type SettingsOwner } from '#client';
+import { describeBrokers, describeSettings } from '#admin';
+import { alterSettings, type Cluster, type Setting, type SettingsOwner } from '#client';
 import { HttpProblem } from '../errors/problem.ts';
 import { jsonRoute, type Route, type RouteTag } from '../route/route.ts';
 import { dryRun, nullable, type SettingChanges, settingChanges, text } from '../route/schemas.ts';

@@ -1,8 +1,8 @@
 import type { KnownPartition, KnownTopic } from '#client';
-import { formatBrokerIds } from '#notation';
 import { NetworkError } from '#platform';
 import { asSentence, type KafkaError } from '#protocol';
 import { isValidationPostponed } from '#schemas/model/errors.ts';
+import { formatBrokerIds } from '#text';
 import { brokerAddress, type ClusterView } from '../backend.ts';
 import { HttpProblem, httpProblemOfErrorCode, type RequestEffect } from './problem.ts';
 

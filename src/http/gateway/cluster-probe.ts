@@ -1,4 +1,5 @@
-import { backoffs, type Clock, InFlight, type Logger, resultWithin, sleep, type Timer } from '#platform';
+import { backoffs, type Clock, type Logger, resultWithin, sleep, type Timer } from '#platform';
+import { InFlight } from '#util';
 
 const checkIntervalMs = 5_000;
 

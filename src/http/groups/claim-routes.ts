@@ -13,9 +13,10 @@ import {
   recordJson,
   renewClaim,
 } from '#client';
-import { ignoreError, SystemRandom, type Task, wait as waitFor } from '#platform';
+import { ignoreError, SystemRandom } from '#platform';
 import { KafkaError } from '#protocol';
 import { maxReleaseDelayMs } from '#protocol/apis/share-acknowledge.ts';
+import { type Task, wait as waitFor } from '#util';
 import { HttpProblem, httpProblemOfException } from '../errors/problem.ts';
 import { jsonContentType } from '../errors/problem-format.ts';
 import { decodeParameter, KafkaRecord } from '../records/read-routes.ts';

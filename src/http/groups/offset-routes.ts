@@ -1,20 +1,8 @@
 import Type, { type Static } from 'typebox';
-import {
-  applyOffsetReset,
-  type Cluster,
-  commitAsNonMember,
-  deleteOffsets,
-  deleteShareOffsets,
-  describeGroup,
-  listPartitionsInScope,
-  nameOf,
-  type OffsetToCommit,
-  planReset,
-  type ResetScope,
-  type ResetTarget,
-} from '#client';
-import { datetimeExamples, durationExamples, parseDatetime, parseDuration } from '#notation';
+import { applyOffsetReset, commitAsNonMember, listPartitionsInScope, planReset, type ResetScope, type ResetTarget } from '#admin';
+import { type Cluster, deleteOffsets, deleteShareOffsets, describeGroup, nameOf, type OffsetToCommit } from '#client';
 import { KafkaError } from '#protocol';
+import { datetimeExamples, durationExamples, parseDatetime, parseDuration } from '#text';
 import { HttpProblem, httpProblemOfErrorCode, invalidRequestError, quote } from '../errors/problem.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { dryRun, Int64, maxListItems, nullable, oneOf, text } from '../route/schemas.ts';

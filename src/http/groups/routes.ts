@@ -1,10 +1,10 @@
 import Type, { type Static } from 'typebox';
+import { deleteGroup } from '#admin';
 import {
   causeNames,
   committedOffsets,
   countGroupMembers,
   countUnreadRecords,
-  deleteGroup,
   diagnoseGroup,
   diagnoseListedGroups,
   listGroupStates,

@@ -11,9 +11,9 @@ import {
   storedBatchesOf,
   TopicDeletedError,
 } from '#client';
-import { hasTooManyEscapes } from '#notation';
 import { backoffMs, backoffs, sleep } from '#platform';
 import { KafkaError, type RecordBatch } from '#protocol';
+import { hasTooManyEscapes } from '#text';
 import { HttpProblem } from '../errors/problem.ts';
 import { httpProblemOfPartition } from '../errors/unavailable.ts';
 import { notReadyError, type RouteContext } from '../route/context.ts';

@@ -1,5 +1,6 @@
 import Type from 'typebox';
-import type { Address, Steps } from '#platform';
+import type { Address } from '#platform';
+import type { Steps } from '#util';
 import { originalApi } from '../route/apis.ts';
 import { type RouteContext, refreshTopics } from '../route/context.ts';
 import { leaderAddress, userTopics } from '../route/partitions.ts';

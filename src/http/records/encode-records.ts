@@ -1,7 +1,7 @@
 import Type from 'typebox';
 import { estimateRecordSize, type ParsedRecord, RecordEncoder, type SchemaChoice, SchemaMismatch } from '#client';
-import type { Task } from '#platform';
 import type { RecordPart } from '#schemas';
+import type { Task } from '#util';
 import { HttpProblem, httpProblemOfException, invalidRequestError } from '../errors/problem.ts';
 import type { RouteContext } from '../route/context.ts';
 import { text } from '../route/schemas.ts';

@@ -1,5 +1,5 @@
-import type { ValueFormat } from '#notation';
 import type { Clock, Scheduler } from '#platform';
+import type { ValueFormat } from '#text';
 import type { MemoryAccount } from '#transport';
 import type { RecordGap } from './positions.ts';
 import type { RecordReader } from './record-reader.ts';

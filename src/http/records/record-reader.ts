@@ -10,10 +10,10 @@ import {
   type RecordDecoder,
   type TopicPartition,
 } from '#client';
-import type { DecodedRecord, ValueFormat } from '#notation';
-import { awaitLater } from '#platform';
 import type { LogRecord } from '#protocol';
+import type { DecodedRecord, ValueFormat } from '#text';
 import type { MemoryAccount } from '#transport';
+import { awaitLater } from '#util';
 import type { LiveCaller } from '../security/live-caller.ts';
 import type { ClientQuota } from '../server/client-quota.ts';
 import { LogBatches, type PositionedBatch } from './log-batches.ts';

@@ -1,5 +1,5 @@
-import type { ValueFormat } from '#notation';
 import type { Clock, Scheduler } from '#platform';
+import type { ValueFormat } from '#text';
 import type { DecodedResults } from '../schemas/decoded-memory.ts';
 import { CursorWriter } from './cursor.ts';
 import type { RecordReader } from './record-reader.ts';

@@ -1,5 +1,5 @@
 import Type from 'typebox';
-import { resendDeadLetters } from '#client';
+import { resendDeadLetters } from '#admin';
 import { authorize, findExistingTopic } from '../route/context.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { dryRun, Int64, maxListItems, text } from '../route/schemas.ts';

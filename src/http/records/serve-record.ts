@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { type Isolation, recordJson, recordParts } from '#client';
-import { findJsonError, hasTooManyValues } from '#notation';
+import { findJsonError, hasTooManyValues } from '#text';
 import { HttpProblem } from '../errors/problem.ts';
 import type { RouteContext } from '../route/context.ts';
 import { createDecoder } from '../schemas/codecs.ts';

@@ -1,5 +1,5 @@
 import { type KnownTopic, type PartitionPosition, resolvePosition } from '#client';
-import { type PositionSpec, parsePosition, positionSyntax } from '#notation';
+import { type PositionSpec, parsePosition, positionSyntax } from '#text';
 import { HttpProblem, invalidRequestError, quote } from '../errors/problem.ts';
 import { type CursorTopic, checksumOf, decodeCursor, isCursor } from './cursor.ts';
 import type { TopicPositions } from './positions.ts';

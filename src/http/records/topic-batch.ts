@@ -1,7 +1,7 @@
 import { type LabelledBatch, type RecordDecoder, type RecordSchemas, recordJson } from '#client';
-import { type DecodedRecord, jsonOfPart, type ValueFormat } from '#notation';
 import type { LogRecord } from '#protocol';
 import type { Codec } from '#schemas';
+import { type DecodedRecord, jsonOfPart, type ValueFormat } from '#text';
 import { toJson } from '../json.ts';
 
 /** A batch caches decoded JSON only up to this multiple of its own memory, because the JSON can be far larger than the bytes. */

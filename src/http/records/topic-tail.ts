@@ -9,8 +9,9 @@ import {
   type ReadOutcome,
   refreshLeaders,
 } from '#client';
-import { getOrInsert, type Scheduler, type Timer } from '#platform';
+import type { Scheduler, Timer } from '#platform';
 import type { MemoryAccount } from '#transport';
+import { getOrInsert } from '#util';
 import { TopicBatch } from './topic-batch.ts';
 
 const fetchSettings = { maxWaitMs: 500, maxBytes: 1024 * 1024, partitionBytes: 256 * 1024, timeoutMs: 2_000 };

@@ -1,4 +1,4 @@
-import { durationExamples, parseDuration } from '#notation';
+import { durationExamples, parseDuration } from '#text';
 import { invalidRequestError, quote } from '../errors/problem.ts';
 
 /** Parses the query parameter `wait` to milliseconds. A number without a unit is in seconds. @throws HttpProblem 400 */

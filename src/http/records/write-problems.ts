@@ -1,4 +1,4 @@
-import { RecordJsonError } from '#notation';
+import { RecordJsonError } from '#text';
 import { HttpProblem, hasUnknownOutcome } from '../errors/problem.ts';
 import type { RecordsIdentity } from './message-producer.ts';
 

@@ -1,9 +1,9 @@
 import Type from 'typebox';
-import type { Steps } from '#platform';
 import type { RegistryOptions, SchemaId, SchemaRegistry, SubjectVersion } from '#schemas';
 import { RegistryError } from '#schemas/model/errors.ts';
 import { schemaTypes } from '#schemas/model/format.ts';
 import { splitSubject } from '#schemas/model/subjects.ts';
+import type { Steps } from '#util';
 import type { Route } from '../route/route.ts';
 import { text } from '../route/schemas.ts';
 import { Names, queryWith, SchemaJson, VersionJson } from './registry-json.ts';

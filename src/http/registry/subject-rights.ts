@@ -1,9 +1,9 @@
-import { chunksOf } from '#notation';
 import { type AclOperation, aclOperationCodes, maxBytesOfKind, type Resource } from '#protocol';
 import { describeCluster } from '#protocol/apis/describe-cluster.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
 import type { RegistryOptions, SchemaId, SchemaRegistry } from '#schemas';
 import { RegistryError } from '#schemas/model/errors.ts';
+import { chunksOf } from '#text';
 import { HttpProblem, quote } from '../errors/problem.ts';
 import type { RouteContext } from '../route/context.ts';
 

@@ -1,7 +1,8 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import { type Clock, queueMicrotask, Semaphore } from '#platform';
+import { type Clock, queueMicrotask } from '#platform';
 import { connectionOf, type MemoryAccount } from '#transport';
+import { Semaphore } from '#util';
 import { HttpProblem } from '../errors/problem.ts';
 import { slicesOf } from '../json.ts';
 import type { HttpLimits } from '../server/http-limits.ts';

@@ -1,5 +1,5 @@
-import { endOfString, skipMatch } from '#notation';
-import { maxHashedLength, type Steps } from '#platform';
+import { endOfString, skipMatch } from '#text';
+import { maxHashedLength, type Steps } from '#util';
 import { HttpProblem, invalidRequestError } from '../errors/problem.ts';
 
 /** Maximum memory that one call of JSON.parse may allocate, excluding the text of strings. This also limits the time of the call. */

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
-import { finishSteps } from '#platform';
 import { MemoryBudget } from '#transport';
+import { finishSteps } from '#util';
 import { HttpProblem } from '../errors/problem.ts';
 import { bodyMemoryOf, bodyOf } from '../server/testing.ts';
 import { measureJson } from './json-size.ts';

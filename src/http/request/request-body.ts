@@ -1,8 +1,9 @@
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import { ByteParts } from '#client';
-import type { Clock, Semaphore, Steps } from '#platform';
+import type { Clock } from '#platform';
 import type { MemoryAccount } from '#transport';
+import type { Semaphore, Steps } from '#util';
 import { HttpProblem, invalidRequestError } from '../errors/problem.ts';
 import type { ClientQuota } from '../server/client-quota.ts';
 import type { BodyMemory } from './body-memory.ts';

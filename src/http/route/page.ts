@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import Type from 'typebox';
-import { type Clock, firstIndexWhere } from '#platform';
+import type { Clock } from '#platform';
+import { firstIndexWhere } from '#util';
 import { HttpProblem } from '../errors/problem.ts';
 import { pathPrefixOf } from '../request/reverse-proxy.ts';
 import { nullable, text } from './schemas.ts';

@@ -1,7 +1,7 @@
 import { Ajv, type ValidateFunction } from 'ajv';
 import type { FastifyInstance } from 'fastify';
 import type { TSchema } from 'typebox';
-import { getOrInsert } from '#platform';
+import { getOrInsert } from '#util';
 import { ProblemDetails } from '../errors/problem-format.ts';
 import { closeObjects } from './json-schema.ts';
 import type { Route } from './route.ts';

@@ -1,4 +1,4 @@
-import { parseSetting } from '#notation';
+import { parseSetting } from '#text';
 import { HttpProblem, quote } from '../errors/problem.ts';
 
 /** Converts the value of a setting or quota to Kafka's form, without a unit. @throws HttpProblem 400 for a wrong unit */

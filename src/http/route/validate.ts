@@ -1,8 +1,8 @@
 import { Ajv, type ErrorObject, type KeywordDefinition, type SchemaValidateFunction, type ValidateFunction } from 'ajv';
 import type { FastifyRequest } from 'fastify';
 import Type, { type TSchema } from 'typebox';
-import { getOrInsert } from '#platform';
 import { type ErrorName, truncateText } from '#protocol';
+import { getOrInsert } from '#util';
 import { httpProblemOfErrorCode } from '../errors/problem.ts';
 import { type Api, v1Api } from './apis.ts';
 import { closeObjects, type JsonSchema, mapSchemas } from './json-schema.ts';

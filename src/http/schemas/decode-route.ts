@@ -1,9 +1,9 @@
 import Type, { type Static } from 'typebox';
 import { describeDecodingLimit, type PayloadRunner, type RunnableSchema } from '#client';
-import { type Task, wait } from '#platform';
 import type { RecordPart } from '#schemas';
 import { PayloadError, PayloadLimitError } from '#schemas/model/errors.ts';
 import { findPayload, schemaIdHeaders } from '#schemas/model/wire.ts';
+import { type Task, wait } from '#util';
 import { HttpProblem } from '../errors/problem.ts';
 import { SubjectRights } from '../registry/subject-rights.ts';
 import type { RouteContext } from '../route/context.ts';

@@ -2,9 +2,9 @@
 
 import type { ServerResponse } from 'node:http';
 import type { ResultMemory } from '#client';
-import { getOrInsert } from '#platform';
 import { schemaLimits } from '#schemas/model/limits.ts';
 import type { MemoryAccount } from '#transport';
+import { getOrInsert } from '#util';
 import { HttpProblem } from '../errors/problem.ts';
 import { onResponseEnd } from '../request/response-end.ts';
 

@@ -1,5 +1,5 @@
 import Type, { type Static } from 'typebox';
-import { type AclFilter, type AclSelection, addAcls, findAcls, removeAcls, toAclFilters } from '#client';
+import { type AclFilter, type AclSelection, addAcls, findAcls, removeAcls, toAclFilters } from '#admin';
 import { isIpAddress, parseIpNetwork } from '#platform';
 import {
   type AclPatternType,

@@ -1,5 +1,5 @@
 import Type from 'typebox';
-import { alterQuotas, findQuotas, type QuotaEntity, quotasToJson } from '#client';
+import { alterQuotas, findQuotas, type QuotaEntity, quotasToJson } from '#admin';
 import { HttpProblem, quote } from '../errors/problem.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { dryRun, mapOf, nullable, text } from '../route/schemas.ts';

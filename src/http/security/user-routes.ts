@@ -1,5 +1,5 @@
 import Type from 'typebox';
-import { findUsers, removeCredential, scramMechanisms, setPassword } from '#client';
+import { findUsers, removeCredential, scramMechanisms, setPassword } from '#admin';
 import { maxScramIterations, minScramIterations } from '#metadata';
 import { SystemRandom } from '#platform';
 import { HttpProblem } from '../errors/problem.ts';

@@ -1,4 +1,5 @@
-import { type Clock, sleep, type Task } from '#platform';
+import { type Clock, sleep } from '#platform';
+import type { Task } from '#util';
 import type { ClientQuotas, QuotaClient } from '../backend.ts';
 import { HttpProblem } from '../errors/problem.ts';
 

@@ -1,5 +1,5 @@
 import type { HttpLatency, HttpLatencySource } from '#metrics';
-import { DurationHistogram, getOrInsert } from '#platform';
+import { DurationHistogram, getOrInsert } from '#util';
 
 /**
  * Latency histograms of HTTP requests, by method, route pattern and status. Uses the route pattern instead of the path, because each new

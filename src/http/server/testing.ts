@@ -1,7 +1,8 @@
 import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
-import { NodeClock, Semaphore } from '#platform';
+import { NodeClock } from '#platform';
 import { anonymous, type MemoryAccount, MemoryBudget } from '#transport';
+import { Semaphore } from '#util';
 import { BodyMemory } from '../request/body-memory.ts';
 import { RequestBody } from '../request/request-body.ts';
 import { ClientQuota } from './client-quota.ts';

@@ -1,4 +1,4 @@
-import { splitJsonArray } from '#notation';
+import { splitJsonArray } from '#text';
 import { maxDepth, type RequestBody } from '../request/request-body.ts';
 
 /** Maximum number of messages in a request. All of them are written in one batch. */

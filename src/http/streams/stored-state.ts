@@ -1,6 +1,6 @@
 import { Ajv, type ValidateFunction } from 'ajv';
 import Type from 'typebox';
-import { tryParseJson } from '#notation';
+import { tryParseJson } from '#text';
 import type { StreamState } from './stream-state.ts';
 import { streamTopicPattern } from './topic-name.ts';
 

@@ -1,8 +1,8 @@
+import { describeSettings } from '#admin';
 import {
   alterSettings,
   type Cluster,
   createWriter,
-  describeSettings,
   earliestTimestamp,
   type KnownPartition,
   type KnownTopic,

@@ -1,5 +1,6 @@
 import Type from 'typebox';
-import { findTopic, findTopicGroups, sumLagsByGroup } from '#client';
+import { findTopic, findTopicGroups } from '#admin';
+import { sumLagsByGroup } from '#client';
 import { ListedGroup } from '../groups/routes.ts';
 import { pageOf, pageParameters, pageProperties } from '../route/page.ts';
 import { jsonRoute, type Route } from '../route/route.ts';

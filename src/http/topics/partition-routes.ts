@@ -1,5 +1,6 @@
 import Type from 'typebox';
-import { deleteRecordsBefore, describeTopics, findTopic, readLastStableOffsets, readOffsetBounds, readPartitionTotals } from '#client';
+import { describeTopics, findTopic, readLastStableOffsets, readOffsetBounds, readPartitionTotals } from '#admin';
+import { deleteRecordsBefore } from '#client';
 import { KafkaError } from '#protocol';
 import { HttpProblem } from '../errors/problem.ts';
 import { jsonRoute, type Route } from '../route/route.ts';

@@ -1,17 +1,7 @@
 import Type, { type Static } from 'typebox';
+import { findTopic, findTopics, hasReplicaOutsideIsr, isSystemTopic, readMoves } from '#admin';
 import type { KnownTopic } from '#client';
-import {
-  addPartitions,
-  alterSettings,
-  createTopic,
-  deleteTopic,
-  findTopic,
-  findTopics,
-  hasReplicaOutsideIsr,
-  isSystemTopic,
-  readMoves,
-  readPartitionSizes,
-} from '#client';
+import { addPartitions, alterSettings, createTopic, deleteTopic, readPartitionSizes } from '#client';
 import { topicConfigs } from '#metadata';
 import { KafkaError } from '#protocol';
 import { settingsToText } from '../cluster/settings-routes.ts';

@@ -1,5 +1,6 @@
 import Type, { type Static } from 'typebox';
-import { type ListedTopic, type PartitionSizes, readPartitionTotals, sumTotals } from '#client';
+import { type ListedTopic, readPartitionTotals, sumTotals } from '#admin';
+import type { PartitionSizes } from '#client';
 import type { RouteContext } from '../route/context.ts';
 import { Int64, nullable } from '../route/schemas.ts';
 

@@ -2,16 +2,14 @@ import Type from 'typebox';
 import {
   abortHangingTransaction,
   abortTransaction,
-  describeListedTransactions,
   findHangingTransactions,
   hangingTransactionAsJson,
   inspectTransaction,
-  isOpenTransaction,
-  listAllTransactions,
   planAbort,
   planHangingAbort,
   transactionAsJson,
-} from '#client';
+} from '#admin';
+import { describeListedTransactions, isOpenTransaction, listAllTransactions } from '#client';
 import { pageOf, pageParameters, pageProperties } from '../route/page.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { dryRun, Int64, nullable, text } from '../route/schemas.ts';

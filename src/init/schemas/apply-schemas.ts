@@ -1,5 +1,5 @@
 /** The part of a description that needs the code of the registry. Only descriptions with schemas load this file. */
-import { type Clock, finishSteps, type Steps } from '#platform';
+import type { Clock } from '#platform';
 import {
   addIdPrefix,
   type ParsedSchema,
@@ -11,6 +11,7 @@ import {
   type SubjectVersion,
   type VersionCodec,
 } from '#schemas';
+import { finishSteps, type Steps } from '#util';
 import type { DescribedSchema, DescribedSubject, DescribedTopic, Description } from '../description.ts';
 import { InitError, Place } from '../source.ts';
 import { describeInvalidSchema, inDependencyOrder, type LocalSchema, resolveLocalSchema, toSchemaRequest } from './local-schema.ts';

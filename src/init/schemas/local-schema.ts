@@ -1,10 +1,11 @@
 /** Schemas in files and options, before a registry has them. Init files and the `schema` commands share this code. */
 import { dirname, extname, join, resolve } from 'node:path';
-import { decodeText } from '#notation';
-import { type Disk, DiskError, type Task } from '#platform';
+import { type Disk, DiskError } from '#platform';
 import type { SchemaText, SchemaType } from '#schemas/model/format.ts';
 import { resolveReferences, subjectOfReference } from '#schemas/model/references.ts';
 import type { SchemaContent, SchemaRegistry, SchemaRequest, Version } from '#schemas/model/registry.ts';
+import { decodeText } from '#text';
+import type { Task } from '#util';
 
 export interface LocalSchema {
   readonly subject: string;

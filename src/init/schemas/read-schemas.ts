@@ -1,11 +1,10 @@
 import { dirname } from 'node:path';
 import { exactJson } from '#client';
-import { findSimilarNames } from '#metadata';
-import { decodeText } from '#notation';
 import { type Disk, DiskError } from '#platform';
 import { schemaTypes } from '#schemas/model/format.ts';
 import { subjectOfReference } from '#schemas/model/references.ts';
 import { compatibilityLevels } from '#schemas/model/registry.ts';
+import { decodeText, findSimilarNames } from '#text';
 import type { DescribedSchema, DescribedSubject, SchemaOptions, Schemas } from '../description.ts';
 import type { Place } from '../source.ts';
 import { ImportError, inferSchemaType, type LocalReference, resolveImports } from './local-schema.ts';

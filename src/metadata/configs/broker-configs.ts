@@ -1,5 +1,5 @@
-import { splitList } from '#notation';
 import { minBrokerMemoryBytes } from '#platform';
+import { splitList } from '#text';
 import { authorizerConfigs } from './authorizer-configs.ts';
 import { bucketConfigs, tieredStorageConfigs } from './bucket-configs.ts';
 import { coordinatorConfigs } from './coordinator-configs.ts';

@@ -1,5 +1,5 @@
-import { getOrInsert } from '#platform';
 import type { LogConfig } from '#storage';
+import { getOrInsert } from '#util';
 import { type ConfigResource, emptyImage, type MetadataImage, replicationFactorOf } from '../image/image.ts';
 import { type BrokerValues, brokerConfigs, type ListenerConfigName, type MechanismConfigName } from './broker-configs.ts';
 import { type BrokerConfigSynonym, type ConfigDefinition, type ConfigType, defineConfig } from './definition.ts';

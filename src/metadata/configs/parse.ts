@@ -1,4 +1,4 @@
-import { parseBoolean } from '#notation';
+import { parseBoolean } from '#text';
 import type { ConfigDefinition, ConfigType, ConfigValue } from './definition.ts';
 
 /** Describes the valid values of each config type in error messages. */

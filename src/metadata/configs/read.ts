@@ -1,5 +1,5 @@
 /** Typed access to configs. Names and types come from the tables, so a misspelled name does not compile. */
-import { getOrInsert } from '#platform';
+import { getOrInsert } from '#util';
 import { type BrokerValues, brokerConfigs } from './broker-configs.ts';
 import { type ClientMetricsValues, clientMetricsConfigs } from './client-metrics-configs.ts';
 import type { ConfigDefinition } from './definition.ts';

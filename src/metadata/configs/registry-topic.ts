@@ -1,6 +1,7 @@
 /** Protects the topic of the built-in schema registry. Without its schemas, the records of other topics cannot be read. */
-import { commandLine } from '#platform/command-line.ts';
+
 import { type ErrorName, KafkaError } from '#protocol';
+import { commandLine } from '#util';
 import { readConfig } from './read.ts';
 
 /** The topic config that marks the topic of the built-in registry. */

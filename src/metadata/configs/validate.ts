@@ -1,5 +1,5 @@
-import { splitList } from '#notation';
 import { KafkaError } from '#protocol';
+import { findSimilarNames, splitList } from '#text';
 import type { ConfigResource } from '../image/image.ts';
 import { brokerConfigs } from './broker-configs.ts';
 import type { ConfigDefinition } from './definition.ts';
@@ -8,7 +8,6 @@ import { ignoredConfigs, ignoredDynamicConfigs, ignoredTopicConfigs } from './ka
 import { escapeUserInput, explainSubstitution, parseConfigValue, validateConfigValue } from './parse.ts';
 import { brokerConfigDefinition, explainIneffectivePrefix, listenerPrefix, splitConfigName } from './prefixes.ts';
 import { configTable, hasAuthorizer, readConfig, readOwnConfig } from './read.ts';
-import { findSimilarNames } from './similar-names.ts';
 
 /**
  * Finds the definition of a config that is set for a resource, including ignored configs and those for one listener. Returns undefined for

@@ -1,5 +1,3 @@
-import { splitList } from '#notation';
-import type { Steps } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import { type AlterConfigsRequest, type AlterConfigsResponseInput, alterConfigs as api } from '#protocol/apis/alter-configs.ts';
 import {
@@ -8,6 +6,8 @@ import {
   incrementalAlterConfigs as incrementalApi,
 } from '#protocol/apis/incremental-alter-configs.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { splitList } from '#text';
+import type { Steps } from '#util';
 import { bucketOwnershipConfig } from '../configs/bucket-configs.ts';
 import type { ConfigDefinition } from '../configs/definition.ts';
 import { isControllerConfig } from '../configs/goals.ts';

@@ -1,5 +1,5 @@
-import { finishSteps } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { finishSteps } from '#util';
 import { clusterConfigRecords } from '../configs/goals.ts';
 import {
   eligibleLeaderReplicasFeature,

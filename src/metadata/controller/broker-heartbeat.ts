@@ -1,7 +1,7 @@
-import type { Steps } from '#platform';
 import type { ErrorName } from '#protocol';
 import { brokerHeartbeat as api, type BrokerHeartbeatRequest, type BrokerHeartbeatResponseInput } from '#protocol/apis/broker-heartbeat.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import type { Steps } from '#util';
 import type { BrokerImage, PartitionImage } from '../image/image.ts';
 import { findJoiningBrokers, findStoppingBrokers, waitsForStartingBrokers, waitsForStoppingBrokers } from './cluster-restart.ts';
 import { defineControllerApi } from './controller-api.ts';

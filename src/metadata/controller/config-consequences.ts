@@ -1,5 +1,5 @@
-import type { Steps } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import type { Steps } from '#util';
 import { type PartitionImage, replicationFactorOf, type TopicImage } from '../image/image.ts';
 import { isReassigning } from './alter-partition-reassignments.ts';
 import { applyToView } from './fencing.ts';

@@ -1,5 +1,5 @@
-import type { MaybeSteps } from '#platform';
 import type { Access, Api, KafkaError, RequestOf, ResponseInput } from '#protocol';
+import type { MaybeSteps } from '#util';
 import type { ControllerState, Decision } from './state.ts';
 
 /** The quota of a client for partitions that it creates or deletes (KIP-599). */

@@ -1,8 +1,9 @@
 import { AssertionError } from 'node:assert/strict';
-import { backoffMs, backoffs, type Clock, finishSteps, type Logger, type MaybeSteps, type Random, type Steps, sleep } from '#platform';
+import { backoffMs, backoffs, type Clock, type Logger, type Random, sleep } from '#platform';
 import { type Api, KafkaError, maxOffset, type RequestOf, type ResponseInput } from '#protocol';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { CommittedRecords } from '#raft';
+import { finishSteps, type MaybeSteps, type Steps } from '#util';
 import type { EffectiveConfigs } from '../configs/effective-configs.ts';
 import { readGoals } from '../configs/goals.ts';
 import type { BrokerImage } from '../image/image.ts';

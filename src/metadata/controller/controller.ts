@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { getOrInsert, type Random, type Steps } from '#platform';
+import type { Random } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { getOrInsert, type Steps } from '#util';
 import type { EffectiveConfigs } from '../configs/effective-configs.ts';
 import type { MetadataDelta } from '../image/delta.ts';
 import type { MetadataImage } from '../image/image.ts';

@@ -1,7 +1,7 @@
-import type { Steps } from '#platform';
 import { asKafkaError, KafkaError, zeroUuid } from '#protocol';
 import { createTopics as api, type CreateTopicsRequest, type CreateTopicsResponseInput } from '#protocol/apis/create-topics.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import type { Steps } from '#util';
 import { configSourceCodes } from '../configs/effective-configs.ts';
 import { escapeUserInput } from '../configs/parse.ts';
 import { checkTieringConfigs, tieringWarnings } from '../configs/tiering-rules.ts';

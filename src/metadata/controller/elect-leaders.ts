@@ -1,7 +1,7 @@
-import type { Steps } from '#platform';
 import { KafkaError } from '#protocol';
 import { electLeaders as api, type ElectLeadersRequest, type ElectLeadersResponseInput } from '#protocol/apis/elect-leaders.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import type { Steps } from '#util';
 import { escapeUserInput } from '../configs/parse.ts';
 import type { MetadataImage, PartitionImage, TopicImage } from '../image/image.ts';
 import { applyPartitionChange } from '../image/image-builder.ts';

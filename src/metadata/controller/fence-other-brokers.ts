@@ -1,4 +1,4 @@
-import { finishSteps } from '#platform';
+import { finishSteps } from '#util';
 import type { EffectiveConfigs } from '../configs/effective-configs.ts';
 import type { MetadataImage } from '../image/image.ts';
 import { encodeRecord, metadataVersionOf } from '../image/records.ts';

@@ -1,5 +1,5 @@
-import type { Steps } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import type { Steps } from '#util';
 import { areAllDirectoriesCordoned, type BrokerImage } from '../image/image.ts';
 import { applyRecords } from '../image/image-builder.ts';
 import { supportsCordonedDirectories } from '../image/metadata-versions.ts';

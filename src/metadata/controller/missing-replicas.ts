@@ -1,5 +1,5 @@
-import type { Steps } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import type { Steps } from '#util';
 import { readGoals } from '../configs/goals.ts';
 import type { ConfigName } from '../configs/read.ts';
 import { isManagedByRegistry } from '../configs/registry-topic.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { finishSteps, type MaybeSteps } from '#platform';
 import { decodeMetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { finishSteps, type MaybeSteps } from '#util';
 import { emptyImage } from '../image/image.ts';
 import { applyRecords } from '../image/image-builder.ts';
 import { encodeRecord, imageToRecords } from '../image/records.ts';

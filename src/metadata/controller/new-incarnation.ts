@@ -1,6 +1,6 @@
-import type { Steps } from '#platform';
 import type { BrokerRegistrationRequest } from '#protocol/apis/broker-registration.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import type { Steps } from '#util';
 import { isReservedDirectory, unassignedDirectory } from '../image/directory-ids.ts';
 import type { BrokerImage, PartitionImage } from '../image/image.ts';
 import { applyToView, brokerRegistrationChange } from './fencing.ts';

@@ -1,6 +1,6 @@
-import { isSameList } from '#notation';
 import type { PartitionChangeRecord } from '#protocol/stored/metadata-log.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { isSameList } from '#text';
 import type { EffectiveConfigs } from '../configs/effective-configs.ts';
 import { eligibleLeaderReplicasFeature } from '../features.ts';
 import { isReservedDirectory, lostDirectory, unassignedDirectory } from '../image/directory-ids.ts';

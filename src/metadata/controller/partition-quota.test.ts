@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { finishSteps } from '#platform';
 import { KafkaError } from '#protocol';
+import { finishSteps } from '#util';
 import type { PartitionQuota } from './controller-api.ts';
 import { createPartitions } from './create-partitions.ts';
 import { createTopics } from './create-topics.ts';

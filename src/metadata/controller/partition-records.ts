@@ -1,6 +1,6 @@
-import type { Steps } from '#platform';
 import type { PartitionRecord } from '#protocol/stored/metadata-log.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import type { Steps } from '#util';
 import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '../image/image.ts';
 import { noLeaderChange } from '../image/image-builder.ts';
 import {

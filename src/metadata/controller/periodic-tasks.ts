@@ -1,5 +1,6 @@
-import { backoffMs, backoffs, type Clock, type Logger, type MaybeSteps, type Steps, type Timer } from '#platform';
+import { backoffMs, backoffs, type Clock, type Logger, type Timer } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import type { MaybeSteps, Steps } from '#util';
 import type { Controller } from './controller.ts';
 
 /**

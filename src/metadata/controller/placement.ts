@@ -3,8 +3,8 @@
  * Choosing the emptiest broker for each partition is not enough, because the rack rule may leave no choice for the last partitions.
  */
 import assert from 'node:assert/strict';
-import { rotate } from '#notation';
-import { getOrInsert } from '#platform';
+import { rotate } from '#text';
+import { getOrInsert } from '#util';
 import { ReplicaCounts } from './replica-counts.ts';
 
 /** A broker that can get replicas of new partitions. */

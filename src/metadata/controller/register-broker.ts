@@ -1,10 +1,10 @@
-import type { Steps } from '#platform';
 import { type ErrorName, KafkaError } from '#protocol';
 import {
   type BrokerRegistrationRequest,
   type BrokerRegistrationResponseInput,
   brokerRegistration,
 } from '#protocol/apis/broker-registration.ts';
+import type { Steps } from '#util';
 import { isRetired, newBrokerGoalRecords } from '../configs/goals.ts';
 import type { BrokerImage } from '../image/image.ts';
 import { metadataVersionFeature } from '../image/metadata-versions.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { finishSteps } from '#platform';
+import { finishSteps } from '#util';
 import { createUuid } from '../testing.ts';
 import { createReplicatedCluster, createTopicRequest, TestCluster } from './testing.ts';
 

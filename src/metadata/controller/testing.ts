@@ -1,10 +1,12 @@
 /** Test helpers: a controller without a metadata log. The metadata records that result from a request are applied immediately. */
-import { finishSteps, type MaybeSteps, SeededRandom } from '#platform';
+
+import { SeededRandom } from '#platform';
 import type { AlterPartitionRequest } from '#protocol/apis/alter-partition.ts';
 import type { BrokerHeartbeatRequest, BrokerHeartbeatResponseInput } from '#protocol/apis/broker-heartbeat.ts';
 import type { BrokerRegistrationRequest } from '#protocol/apis/broker-registration.ts';
 import type { CreateTopicsRequest, CreateTopicsResponseInput } from '#protocol/apis/create-topics.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { finishSteps, type MaybeSteps } from '#util';
 import { EffectiveConfigs } from '../configs/effective-configs.ts';
 import { supportedFeatures } from '../features.ts';
 import { emptyImage, type MetadataImage } from '../image/image.ts';

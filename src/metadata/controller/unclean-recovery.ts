@@ -2,8 +2,9 @@
  * Unclean recovery (KIP-966): elects a leader for a partition in which every eligible replica has lost records. Any replica may have the
  * most records, so the controller waits until all of them have described their logs. `topic recover` elects without waiting.
  */
-import type { Steps } from '#platform';
+
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import type { Steps } from '#util';
 import type { PartitionImage } from '../image/image.ts';
 import { canLead, changePartition } from './partition-change.ts';
 import type { ReportedLog } from './sessions.ts';

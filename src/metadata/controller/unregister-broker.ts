@@ -1,10 +1,10 @@
-import type { Steps } from '#platform';
 import {
   unregisterBroker as api,
   type UnregisterBrokerRequest,
   type UnregisterBrokerResponseInput,
 } from '#protocol/apis/unregister-broker.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import type { Steps } from '#util';
 import { defineControllerApi } from './controller-api.ts';
 import { applyToView, fencingRecords } from './fencing.ts';
 import { removeBrokersFromIsrs } from './partition-records.ts';

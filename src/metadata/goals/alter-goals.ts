@@ -1,9 +1,10 @@
 /** AlterClusterGoals: checks the goals of an operator, and stores or cancels them. */
-import { pluralize } from '#notation';
-import type { Steps } from '#platform';
+
 import { KafkaError, type RequestOf } from '#protocol';
 import type { alterClusterGoals } from '#protocol/extensions/cluster-goals.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { pluralize } from '#text';
+import type { Steps } from '#util';
 import { minThrottledRate } from '../configs/goal-configs.ts';
 import { type Goals, goalRecords, maxGoalEntries, readGoals } from '../configs/goals.ts';
 import { escapeUserInput } from '../configs/parse.ts';

@@ -1,5 +1,5 @@
 /** The planner's working copy of a layout. It keeps the load of each broker up to date, and can undo changes. */
-import { getOrInsert, type Steps } from '#platform';
+import { getOrInsert, type Steps } from '#util';
 import type { BrokerLayout, Layout, PartitionLayout } from './layout.ts';
 
 /** A broker that is not retiring. */

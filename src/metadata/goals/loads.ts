@@ -1,5 +1,5 @@
 /** Cheap measures of a layout, for reports and warnings. Each takes one pass over the partitions. */
-import { getOrInsert } from '#platform';
+import { getOrInsert } from '#util';
 import type { BrokerLayout, Layout, Move } from './layout.ts';
 
 export interface BrokerLoad {

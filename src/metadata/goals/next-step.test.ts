@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { finishSteps } from '#platform';
 import { type RequestInput, withDefaults } from '#protocol';
 import { alterClusterGoals } from '#protocol/extensions/cluster-goals.ts';
+import { finishSteps } from '#util';
 import { hasOpenGoals, readGoals } from '../configs/goals.ts';
 import { incrementalAlterConfigs } from '../controller/alter-configs.ts';
 import { createTopicRequest, TestCluster } from '../controller/testing.ts';

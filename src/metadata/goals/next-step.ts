@@ -1,6 +1,7 @@
 /** One step towards the goals: creates the metadata records that start moves, and that remove the goals that have been reached. */
-import type { Steps } from '#platform';
+
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import type { Steps } from '#util';
 import { type Goals, goalRecords, readGoals, throttledRateOf } from '../configs/goals.ts';
 import { isReassigning, reassignmentRecord } from '../controller/alter-partition-reassignments.ts';
 import { balanceLeaders } from '../controller/elect-leaders.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { finishSteps } from '#platform';
+import { finishSteps } from '#util';
 import type { Balancing, Layout, Move, PartitionLayout } from './layout.ts';
 import { brokerLoads, countPoorlySpread, explainImbalance } from './loads.ts';
 import { planMoves } from './plan-moves.ts';

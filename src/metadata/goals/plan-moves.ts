@@ -1,6 +1,6 @@
 /** The planner: a pure function from a layout to the moves that reach the goals. docs/internals/planner.md describes the algorithm. */
-import { isSameList } from '#notation';
-import type { Steps } from '#platform';
+import { isSameList } from '#text';
+import type { Steps } from '#util';
 import { Draft, type DraftBroker, type DraftPartition, hasRackMate, lowest } from './draft.ts';
 import { type Balancing, hasRoom, type Layout, type Move, type PartitionLayout } from './layout.ts';
 import { spreadBytes } from './spread-bytes.ts';

@@ -1,5 +1,5 @@
 /** Turns the goals in the metadata into a list of moves. */
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 import { readGoals } from '../configs/goals.ts';
 import { isReassigning, originalReplicas, targetReplicas } from '../controller/alter-partition-reassignments.ts';
 import { internalReplicationFactor } from '../controller/missing-replicas.ts';

@@ -1,6 +1,7 @@
 /** Compares a plan with the metadata: which moves are running, which can start, and what blocks the remaining moves. */
-import type { Steps } from '#platform';
+
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import type { Steps } from '#util';
 import { type Goals, readGoals } from '../configs/goals.ts';
 import { isReassigning, originalReplicas, reassignmentRecord, targetReplicas } from '../controller/alter-partition-reassignments.ts';
 import type { MetadataView } from '../controller/partition-change.ts';

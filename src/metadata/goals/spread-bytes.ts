@@ -1,5 +1,5 @@
 /** Spreads bytes by swapping a large replica of a heavy broker for a small one of a light broker. The counts stay as even as they are. */
-import { firstIndexWhere, type Steps } from '#platform';
+import { firstIndexWhere, type Steps } from '#util';
 import { addedCopies, canMove, type Draft, type DraftBroker, type DraftPartition, lowest } from './draft.ts';
 import { compensate, negligibleBytes, reordering } from './spread-counts.ts';
 

@@ -2,7 +2,7 @@
  * Spreads replicas and preferred leaders with augmenting paths: each broker on a path passes a replica or leadership to the next, until it
  * reaches a broker that has too few.
  */
-import { getOrInsert, type Steps } from '#platform';
+import { getOrInsert, type Steps } from '#util';
 import { addedCopies, canMove, type Draft, type DraftBroker, type DraftPartition, lowest, topicSkew } from './draft.ts';
 
 /** A way to pass one replica or one preferred leader from a broker to another. */

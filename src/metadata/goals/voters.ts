@@ -1,5 +1,5 @@
 /** Chooses the voters of the metadata quorum, and the one-at-a-time voter changes that lead to this set. */
-import { ascending } from '#notation';
+import { ascending } from '#text';
 
 /** A voter, or a running broker that could become one. */
 export interface QuorumMember {

@@ -1,7 +1,7 @@
 /** The rules that detect problems of a whole cluster. A broker gets the input from its metadata, and a client gets it from Kafka's APIs. */
 
-import { formatBrokerIds, pluralize } from '#notation';
-import { commandLine } from '#platform/command-line.ts';
+import { formatBrokerIds, pluralize } from '#text';
+import { commandLine } from '#util';
 import type { Layout } from '../goals/layout.ts';
 import { countPoorlySpread, explainImbalance } from '../goals/loads.ts';
 import type { Problem } from './problem.ts';

@@ -1,4 +1,3 @@
-import { getOrInsert, IdMap } from '#platform';
 import {
   type AclOperation,
   type AclPatternType,
@@ -12,6 +11,7 @@ import {
 } from '#protocol';
 import type { AccessControlEntryRecord } from '#protocol/stored/metadata-log.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { getOrInsert, IdMap } from '#util';
 import { PersistentMap } from './persistent-map.ts';
 
 /** An ACL, which allows or denies a principal an operation on resources. */

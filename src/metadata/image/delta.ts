@@ -1,5 +1,5 @@
-import { ascending, isSameList } from '#notation';
-import { IdMap, type Steps } from '#platform';
+import { ascending, isSameList } from '#text';
+import { IdMap, type Steps } from '#util';
 import type { BrokerImage, ConfigResource, MetadataImage, PartitionImage, TopicImage } from './image.ts';
 
 export interface PartitionChange {

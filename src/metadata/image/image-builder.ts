@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { finishSteps, IdMap, type Steps } from '#platform';
 import type { PartitionChangeRecord, PartitionRecord } from '#protocol/stored/metadata-log.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { finishSteps, IdMap, type Steps } from '#util';
 import { type AccessControlEntry, type Acls, aclOfRecord } from './acls.ts';
 import { type ClientQuotasMap, toQuotaEntity } from './client-quotas.ts';
 import { type ConfigChange, compareImages, configKey, idsInEitherImage, type MetadataDelta } from './delta.ts';

@@ -1,8 +1,8 @@
 import { inspect, isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { finishSteps } from '#platform';
 import { decodeMetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { finishSteps } from '#util';
 import { createUuid, randomHistories } from '../testing.ts';
 import { emptyImage, type MetadataImage } from './image.ts';
 import { applyRecords, ImageBuilder, loadSnapshotImage } from './image-builder.ts';

@@ -1,5 +1,5 @@
-import { ascending } from '#notation';
-import { idKey } from '#platform';
+import { ascending } from '#text';
+import { idKey } from '#util';
 
 const minBucketCount = 8;
 const entriesPerBucket = 16;

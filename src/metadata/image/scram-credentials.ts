@@ -1,7 +1,7 @@
 import { createHash, createHmac } from 'node:crypto';
-import { copyToKeep } from '#platform';
 import type { UserScramCredentialRecord } from '#protocol/stored/metadata-log.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { copyToKeep } from '#util';
 import { PersistentMap } from './persistent-map.ts';
 
 export type ScramMechanism = 'SCRAM-SHA-256' | 'SCRAM-SHA-512';

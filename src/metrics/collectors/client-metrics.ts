@@ -1,4 +1,4 @@
-import { getOrInsert } from '#platform';
+import { getOrInsert } from '#util';
 import { defineCounter, defineGauge } from '../definition.ts';
 import type { Collector, MetricFamily, ScrapeContext, Series } from '../metric-samples.ts';
 

@@ -1,6 +1,7 @@
 import { type CommittedPartition, listCommittedOffsets } from '#broker';
 import { type Cluster, type Lag, lagOf, UnreadRecordCache } from '#client';
-import { getOrInsert, IdMap, idKey, ignoreError, resultWithin } from '#platform';
+import { ignoreError, resultWithin } from '#platform';
+import { getOrInsert, IdMap, idKey } from '#util';
 import { defineGauge } from '../definition.ts';
 import type { Collector, ScrapeContext } from '../metric-samples.ts';
 

@@ -1,4 +1,4 @@
-import type { DurationHistogram } from '#platform';
+import type { DurationHistogram } from '#util';
 import { defineHistogram } from '../definition.ts';
 import type { Collector, ScrapeContext } from '../metric-samples.ts';
 

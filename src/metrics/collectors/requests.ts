@@ -1,5 +1,5 @@
 import type { RequestLatency } from '#broker';
-import { getOrInsert } from '#platform';
+import { getOrInsert } from '#util';
 import { defineCounter, defineHistogram, defineSummary } from '../definition.ts';
 import type { Collector, ScrapeContext } from '../metric-samples.ts';
 import { RecentDurations } from '../recent.ts';

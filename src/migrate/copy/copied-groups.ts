@@ -1,6 +1,6 @@
+import { commitAsNonMember } from '#admin';
 import {
   type Cluster,
-  commitAsNonMember,
   committedOffsets,
   findOffsetsOrThrow,
   type KnownTopic,

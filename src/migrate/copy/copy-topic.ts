@@ -9,10 +9,11 @@ import {
   resolveRanges,
   TopicReader,
 } from '#client';
-import { pluralize } from '#notation';
-import { InFlight, SingleFlight, sleep, UserError } from '#platform';
+import { sleep } from '#platform';
 import { type Codec, errorSentence, KafkaError, type LogRecord, type RecordInput } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
+import { pluralize } from '#text';
+import { InFlight, SingleFlight, UserError } from '#util';
 import { CopiedGroups, type CopiedGroupsOptions, type Side } from './copied-groups.ts';
 import { copyableSettings, timestampSettings } from './copied-settings.ts';
 

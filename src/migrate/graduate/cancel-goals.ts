@@ -1,7 +1,7 @@
 import { goalRecords, type MetadataImage, readGoals } from '#metadata';
-import { pluralize } from '#notation';
-import { commandLine } from '#platform/command-line.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { pluralize } from '#text';
+import { commandLine } from '#util';
 
 /** Metadata records, and one notice for each change that they make. */
 export interface GoalCancellation {

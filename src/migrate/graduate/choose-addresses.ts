@@ -1,4 +1,5 @@
-import { findListenError, InvalidInputError, maxPort } from '#platform';
+import { findListenError, maxPort } from '#platform';
+import { InvalidInputError } from '#util';
 import { clientEndpoints, type KafkaBroker } from './kafka-properties.ts';
 import type { StoppedCluster } from './stopped-cluster.ts';
 

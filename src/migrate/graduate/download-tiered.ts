@@ -8,10 +8,11 @@ import {
   reachesLocalLog,
   type StoredLog,
 } from '#bucket';
-import { formatBytes } from '#notation';
-import { type Disk, type DiskLock, UserError } from '#platform';
+import type { Disk, DiskLock } from '#platform';
 import { maxOffset } from '#protocol';
 import { checkFormatAndLock, findFullVolume, forgetLogStart, prependSegment } from '#storage';
+import { formatBytes } from '#text';
+import { UserError } from '#util';
 import type { TieredPartition } from './tiered-topics.ts';
 
 /** Maximum size of a downloaded segment. After an interruption, at most this much is downloaded again. */

@@ -1,7 +1,7 @@
 import { brokerConfigDefinition, type EndpointImage, encodeRecord, hasAuthorizer, metadataVersionOf } from '#metadata';
-import { parseProperties } from '#notation';
 import type { Address } from '#platform';
 import type { SecurityFiles } from '#security';
+import { parseProperties } from '#text';
 import { cancelGoals } from './cancel-goals.ts';
 import { clientEndpoints, replicationSettings, withoutBrokers } from './kafka-properties.ts';
 import { deleteOutdatedOffsetsRetention } from './offsets-retention.ts';

@@ -1,9 +1,9 @@
 import { resolve } from 'node:path';
 import { brokerConfigDefinition, brokerConfigs, isMissingInKafka } from '#metadata';
-import { parseProperties } from '#notation';
 import { type Disk, readTextIfExists } from '#platform';
 import { formatProperties } from '#security';
 import { ownFiles } from '#storage/format/own-files.ts';
+import { parseProperties } from '#text';
 import { clientEndpoints, securitySettings } from './kafka-properties.ts';
 import { changedSettings, hiddenValue, isSecuritySetting, securityForKafka } from './security-settings.ts';
 import type { StoppedBroker } from './stopped-cluster.ts';

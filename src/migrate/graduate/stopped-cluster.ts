@@ -1,11 +1,11 @@
 import { resolve } from 'node:path';
 import { type BrokerImage, EffectiveConfigs, type MetadataImage, MetadataLoader } from '#metadata';
-import { type Disk, InvalidInputError, type Network, type Platform, UserError } from '#platform';
-import { commandLine } from '#platform/command-line.ts';
+import type { Disk, Network, Platform } from '#platform';
 import { KafkaError } from '#protocol';
 import { StoppedQuorum } from '#raft';
 import { SecurityFiles } from '#security';
 import { readMetaProperties } from '#storage';
+import { commandLine, InvalidInputError, UserError } from '#util';
 import { clientEndpoints, isSecured } from './kafka-properties.ts';
 
 /** A stopped broker with its data directory. */

@@ -1,10 +1,10 @@
 /** Apache Kafka cannot read our bucket, and we cannot read its tiered storage. So tiered records must be local before a move. */
 
 import { applyRecords, configResourceCodes, hasRemoteStorage, type MetadataImage, tieringChangesOfConfigs } from '#metadata';
-import { UserError } from '#platform';
 import { minOffset } from '#protocol';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { ClosedLog, PartitionLog } from '#storage';
+import { UserError } from '#util';
 import type { StoppedCluster } from './stopped-cluster.ts';
 
 /** A replica whose oldest records are only in the bucket. */

@@ -10,9 +10,9 @@ import {
   shareVersionFeature,
   streamsVersionFeature,
 } from '#metadata';
-import { UserError } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { formatProperties } from '#security';
+import { UserError } from '#util';
 import { cancelGoals } from './cancel-goals.ts';
 import { chooseAddresses } from './choose-addresses.ts';
 import { clientEndpoints, type KafkaBroker, kafkaProperties } from './kafka-properties.ts';

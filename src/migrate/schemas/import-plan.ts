@@ -1,6 +1,6 @@
 /** Compares two registries, and decides what `schema import` must write. It changes nothing. */
 import { isDeepStrictEqual } from 'node:util';
-import { nodePlatform, Semaphore, type Task, wait } from '#platform';
+import { nodePlatform } from '#platform';
 import {
   ifFound,
   isSameContent,
@@ -18,6 +18,7 @@ import {
   tidyContent,
   versionKey,
 } from '#schemas';
+import { Semaphore, type Task, wait } from '#util';
 
 const maxParallelRequests = 8;
 /** Its config and mode are the defaults of all contexts. */

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { isError } from '../built-in-types.ts';
+import { isError } from '#util';
 import { ConnectionEvents } from '../connection-events.ts';
 import type { FileRange } from '../disk.ts';
 import type { HostLookup } from '../host-lookups.ts';

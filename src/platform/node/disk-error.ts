@@ -1,4 +1,4 @@
-import { isError } from '../built-in-types.ts';
+import { isError } from '#util';
 import { createDiskError } from '../create-disk-error.ts';
 import { DiskError } from '../disk.ts';
 

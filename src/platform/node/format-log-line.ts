@@ -1,4 +1,4 @@
-import { escapeControlCharacters } from '../control-characters.ts';
+import { escapeControlCharacters } from '#util';
 
 /** Converts a JSON log line to readable text: time of day, level, message, and fields as key=value. The result ends with a line feed. */
 export function formatLogLine(json: string): string {

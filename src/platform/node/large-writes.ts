@@ -1,4 +1,4 @@
-import { isBytes } from '../built-in-types.ts';
+import { isBytes } from '#util';
 import type { FileRange } from '../disk.ts';
 import { setImmediate } from './optimizations/real-timers.ts';
 

@@ -1,4 +1,4 @@
-import { Semaphore } from '../semaphore.ts';
+import { Semaphore } from '#util';
 import { descriptorLimits } from './descriptor-limits.ts';
 import { errorCode } from './disk-error.ts';
 import { setTimeout } from './optimizations/real-timers.ts';

@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module';
+import { isError } from '#util';
 import { type AuditOutput, formatAuditLine } from '../audit-output.ts';
-import { isError } from '../built-in-types.ts';
 import type { Clock } from '../clock.ts';
 import type { Logger } from '../log.ts';
 import { LogLimiter } from '../log-limiter.ts';

@@ -5,7 +5,7 @@
 
 import { isIP } from 'node:net';
 import type tls from 'node:tls';
-import { getOrInsert } from '../get-or-insert.ts';
+import { getOrInsert } from '#util';
 import type { ClientTls, ServerTls } from '../tls.ts';
 import { lazyTls } from './lazy-tls.ts';
 

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { isBytes } from '../built-in-types.ts';
+import { isBytes } from '#util';
 import { ConnectionEvents } from '../connection-events.ts';
 import type { FileRange } from '../disk.ts';
 import type { HostLookup } from '../host-lookups.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Heap } from '../heap.ts';
+import { Heap } from '#util';
 import { setImmediate } from '../node/optimizations/real-timers.ts';
 import { type EventOwner, runsBefore, type SimulatedEvent } from './events.ts';
 

@@ -1,6 +1,6 @@
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { describe, expect, test, vi } from 'vitest';
-import { finishSteps } from '#platform/steps.ts';
+import { finishSteps } from '#util';
 import type { KafkaError } from '../errors.ts';
 import { decompress } from '../testing.ts';
 import { compress } from './compressor.ts';

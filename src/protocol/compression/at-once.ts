@@ -2,7 +2,7 @@
  * The fallback for zlib.ts: adapters for functions that take all input and return all output in one call. These functions block longer, and
  * use more memory.
  */
-import { isError } from '#platform/built-in-types.ts';
+import { isError } from '#util';
 import { createTooLargeError, MalformedDataError } from './failures.ts';
 import { type Chunks, chunkBytes, type DecoderOutput, type Encoder, noBytes } from './format.ts';
 import type { MemoryLease } from './memory.ts';

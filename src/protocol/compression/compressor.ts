@@ -1,4 +1,4 @@
-import { finishSteps, type Steps } from '#platform/steps.ts';
+import { finishSteps, type Steps } from '#util';
 import { type Codec, formats } from './codec.ts';
 import type { Encoder, EncoderOptions } from './format.ts';
 import { MemoryLease } from './memory.ts';

@@ -1,4 +1,4 @@
-import type { Steps } from '#platform/steps.ts';
+import type { Steps } from '#util';
 import { type Codec, formats } from './codec.ts';
 import { createTooLargeError } from './failures.ts';
 import { type Chunks, chunkBytes, DecoderOutput, noBytes } from './format.ts';

@@ -1,4 +1,4 @@
-import { type Task, wait } from '#platform/steps.ts';
+import { type Task, wait } from '#util';
 import { KafkaError } from '../errors.ts';
 
 /** The part of the memory budget for decompression. `MemoryAccount` in transport/ implements it. */

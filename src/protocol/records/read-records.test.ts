@@ -1,7 +1,7 @@
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { finishSteps } from '#platform/steps.ts';
+import { finishSteps } from '#util';
 import { compress } from '../compression/compressor.ts';
 import { MemoryLease } from '../compression/memory.ts';
 import { summarize } from '../testing.ts';

@@ -1,4 +1,4 @@
-import type { Steps } from '#platform/steps.ts';
+import type { Steps } from '#util';
 import type { Codec } from '../compression/codec.ts';
 import type { Decompressor } from '../compression/decompressor.ts';
 import { chunkBytes, noBytes } from '../compression/format.ts';

@@ -1,4 +1,4 @@
-import { finishSteps } from '#platform/steps.ts';
+import { finishSteps } from '#util';
 import { type Codec, codecById, codecId, requireCodec } from '../compression/codec.ts';
 import { Decompressor } from '../compression/decompressor.ts';
 import { MemoryLease } from '../compression/memory.ts';

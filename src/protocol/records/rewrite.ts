@@ -1,5 +1,5 @@
 /** Copies a batch with another codec or with fewer records. Only the compressed copy is held in memory as a whole. */
-import type { Steps } from '#platform/steps.ts';
+import type { Steps } from '#util';
 import type { Codec } from '../compression/codec.ts';
 import { Compressor } from '../compression/compressor.ts';
 import type { MemoryLease } from '../compression/memory.ts';

@@ -1,5 +1,5 @@
 /** Schema resolution, with the verdicts and rule names of `SchemaCompatibility` in Apache Avro 1.12. */
-import { getOrInsert, type Steps } from '#platform';
+import { getOrInsert, type Steps } from '#util';
 import type { Incompatibility } from '../model/format.ts';
 import { schemaLimits } from '../model/limits.ts';
 import {

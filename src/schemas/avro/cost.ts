@@ -1,4 +1,4 @@
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 import { schemaLimits } from '../model/limits.ts';
 import { type AvroType, describeType } from './types.ts';
 

@@ -1,4 +1,4 @@
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 import type { JsonNode } from '../json-text/index.ts';
 import { schemaLimits } from '../model/limits.ts';
 import { Pacer } from './pacer.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { SeededRandom } from '#platform';
-import { finishSteps } from '#platform/steps.ts';
+import { finishSteps } from '#util';
 import { PayloadError, RegistryError } from '../model/errors.ts';
 import { schemaLimits } from '../model/limits.ts';
 import { ByteWriter } from './binary.ts';

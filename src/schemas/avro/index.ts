@@ -1,6 +1,6 @@
 /** Avro schemas. Canonical text and compatibility follow Apache Avro 1.12 for Java, which Confluent's registry uses. */
 import assert from 'node:assert/strict';
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 import { didYouMean, parsePayloadJson, quote } from '../json-text/index.ts';
 import { PayloadError } from '../model/errors.ts';
 import type { ComparisonOptions, Incompatibility, ParsedSchema, SchemaParser } from '../model/format.ts';

@@ -1,5 +1,5 @@
 /** Parses a schema with the rules of Apache Avro 1.12: comments are allowed, and a name may be used before its definition. */
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 import {
   describeJson,
   didYouMean,

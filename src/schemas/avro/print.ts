@@ -1,5 +1,5 @@
 /** The canonical text: what `Schema.toString()` of Apache Avro 1.12 prints. It is not the specification's Parsing Canonical Form. */
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 import { type JsonNode, printJsonInSteps } from '../json-text/index.ts';
 import { RegistryError } from '../model/errors.ts';
 import { schemaLimits } from '../model/limits.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { finishSteps } from '#platform/steps.ts';
+import { finishSteps } from '#util';
 import { array, avro, enumOf, field, fixed, hex, map, record } from './testing.ts';
 
 const canonical = (...args: Parameters<typeof avro>) => finishSteps(avro(...args).canonicalText(false));

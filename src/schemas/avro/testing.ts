@@ -1,4 +1,4 @@
-import { finishSteps } from '#platform/steps.ts';
+import { finishSteps } from '#util';
 import type { ParsedSchema, ParseOptions } from '../model/format.ts';
 import { parseAvro } from './index.ts';
 

@@ -1,5 +1,5 @@
 /** A parsed Avro schema. It is a graph: each use of a name points to the one definition, so a recursive type is a cycle. */
-import { getOrInsert } from '#platform';
+import { getOrInsert } from '#util';
 import type { JsonNode } from '../json-text/index.ts';
 import type { LogicalType } from './logical-types.ts';
 

@@ -1,4 +1,5 @@
-import { type Clock, ignoreError, SingleFlight, TokenBucket, wait, waitUpTo } from '#platform';
+import { type Clock, ignoreError, waitUpTo } from '#platform';
+import { SingleFlight, TokenBucket, wait } from '#util';
 import { parseSchema } from '../formats.ts';
 import { RegistryError } from '../model/errors.ts';
 import type { ParsedSchema, SchemaParser, SchemaText } from '../model/format.ts';

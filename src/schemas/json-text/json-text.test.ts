@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { finishSteps } from '#platform';
+import { finishSteps } from '#util';
 import * as json from './index.ts';
 
 const parse = json.parsePayloadJson;

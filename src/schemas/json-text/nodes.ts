@@ -1,4 +1,4 @@
-import { finishSteps, type Steps } from '#platform/steps.ts';
+import { finishSteps, type Steps } from '#util';
 
 /** A parsed JSON value. `at` is the index of its first character in the text. */
 export type JsonNode = JsonObject | JsonArray | JsonString | JsonNumber | JsonBoolean | JsonNull;

@@ -1,5 +1,5 @@
-import { endOfString, skipMatch } from '#notation';
-import { finishSteps, maxHashedLength, type Steps } from '#platform';
+import { endOfString, skipMatch } from '#text';
+import { finishSteps, maxHashedLength, type Steps } from '#util';
 import { invalidSchema, PayloadError } from '../model/errors.ts';
 import { schemaLimits } from '../model/limits.ts';
 import { type JsonNode, quote } from './nodes.ts';

@@ -1,4 +1,4 @@
-import { findSimilarNames } from '#metadata';
+import { findSimilarNames } from '#text';
 import { describeJson, type JsonNode, quote } from './nodes.ts';
 
 /** Formats bytes as a JSON string in base64. */

@@ -1,4 +1,4 @@
-import { idKey } from '#platform';
+import { idKey } from '#util';
 import type { JsonNode, JsonNumber } from '../json-text/index.ts';
 import { PayloadWork } from '../model/payload-work.ts';
 import { compilePattern, type Pattern } from './patterns.ts';

@@ -1,5 +1,5 @@
-import { pluralize } from '#notation';
-import type { Steps } from '#platform';
+import { pluralize } from '#text';
+import type { Steps } from '#util';
 import { describeJson, type JsonNode, type JsonNumber, quote } from '../json-text/index.ts';
 import { PayloadError } from '../model/errors.ts';
 import type { ComparisonOptions, Incompatibility } from '../model/format.ts';

@@ -1,6 +1,6 @@
 /** Slow is not invalid: only a schema with a warning can refuse a valid record for its cost. */
 import { expect, test } from 'vitest';
-import { finishSteps } from '#platform';
+import { finishSteps } from '#util';
 import { errorOf, parse } from './testing.ts';
 
 const explain = (schema: unknown) => finishSteps(parse(schema).explainCost!());

@@ -1,5 +1,5 @@
 /** Estimates the most work that `Validator` can need for a schema. It mirrors the costs in `Budget`. */
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 import { quote } from '../json-text/index.ts';
 import { schemaLimits } from '../model/limits.ts';
 import { estimatePattern } from './patterns.ts';

@@ -1,6 +1,6 @@
 /** JSON Schema, drafts 4 to 2020-12. */
 import { isUtf8 } from 'node:buffer';
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 import { type JsonNode, parsePayloadJson, printJson, printJsonInSteps } from '../json-text/index.ts';
 import { PayloadError, PayloadLimitError } from '../model/errors.ts';
 import type { ComparisonOptions, Incompatibility, ParsedSchema, ParseOptions, SchemaText } from '../model/format.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { finishSteps } from '#platform';
+import { finishSteps } from '#util';
 import { draft2020, errorOf, parse } from './testing.ts';
 
 const string = { type: 'string' };

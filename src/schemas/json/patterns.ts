@@ -1,5 +1,5 @@
 /** The regular expressions of schemas. They have JavaScript's syntax, but RE2 runs them, because it needs only linear time. */
-import { BoundedMap, compileClientRe2, expandedSizeOf, translateToRe2 } from '#platform';
+import { BoundedMap, compileClientRe2, expandedSizeOf, translateToRe2 } from '#util';
 import { measureWidth } from './pattern-width.ts';
 
 const maxPatternLength = 2000;

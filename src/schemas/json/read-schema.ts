@@ -1,4 +1,4 @@
-import { idKey, type Steps } from '#platform';
+import { idKey, type Steps } from '#util';
 import {
   compareNumbers,
   describeJson,

@@ -1,4 +1,4 @@
-import { finishSteps } from '#platform';
+import { finishSteps } from '#util';
 import { PayloadError } from '../model/errors.ts';
 import type { ParsedSchema, ParseOptions } from '../model/format.ts';
 import { parseJsonSchema } from './index.ts';

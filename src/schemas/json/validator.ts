@@ -1,4 +1,4 @@
-import { pluralize } from '#notation';
+import { pluralize } from '#text';
 import {
   describeJson,
   didYouMean,

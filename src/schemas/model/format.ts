@@ -1,5 +1,5 @@
 /** The interface between the registry and a format: Avro, Protobuf or JSON Schema. A format interprets a schema, and never generates code. */
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 import type { ValueType } from './value-type.ts';
 
 export const schemaTypes = ['AVRO', 'JSON', 'PROTOBUF'] as const;

@@ -1,4 +1,4 @@
-import type { Task } from '#platform';
+import type { Task } from '#util';
 import { RegistryError } from './errors.ts';
 import type { SchemaText } from './format.ts';
 import { schemaLimits } from './limits.ts';

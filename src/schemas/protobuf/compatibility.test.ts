@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { finishSteps } from '#platform';
+import { finishSteps } from '#util';
 import type { ParsedSchema } from '../model/format.ts';
 import { parse, proto3 } from './testing.ts';
 

@@ -1,5 +1,5 @@
 /** Compatibility of Protobuf schemas. Messages match by name, and fields by number. The names of the rules are Confluent's. */
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 import type { Incompatibility } from '../model/format.ts';
 import { schemaLimits } from '../model/limits.ts';
 import type { Field, Message, Oneof, ProtoFile } from './definitions.ts';

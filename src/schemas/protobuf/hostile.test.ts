@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { finishSteps } from '#platform';
+import { finishSteps } from '#util';
 import { PayloadError, RegistryError } from '../model/errors.ts';
 import type { ParsedSchema } from '../model/format.ts';
 import { Writer } from './payload/wire.ts';

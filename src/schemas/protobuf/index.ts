@@ -1,5 +1,5 @@
 /** Protobuf schemas, as .proto text or as a FileDescriptorProto in base64. */
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 import { didYouMean, parsePayloadJson, quote } from '../json-text/index.ts';
 import type { ComparisonOptions, Incompatibility, ParsedSchema, SchemaParser } from '../model/format.ts';
 import type { ValueType } from '../model/value-type.ts';

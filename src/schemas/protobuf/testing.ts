@@ -1,4 +1,4 @@
-import { finishSteps } from '#platform';
+import { finishSteps } from '#util';
 import type { ParsedSchema, ParseOptions } from '../model/format.ts';
 import { parseProtobuf } from './index.ts';
 

@@ -1,4 +1,4 @@
-import type { Task } from '#platform';
+import type { Task } from '#util';
 import { RegistryError } from '../model/errors.ts';
 import type { Incompatibility, ParsedSchema } from '../model/format.ts';
 import { schemaLimits } from '../model/limits.ts';

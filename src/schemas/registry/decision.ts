@@ -1,4 +1,4 @@
-import type { Task } from '#platform';
+import type { Task } from '#util';
 import type { ParsedSchema, SchemaParser } from '../model/format.ts';
 import type { RegistryRecord } from './records.ts';
 import type { RegistryState } from './state.ts';

@@ -1,5 +1,5 @@
 /** Deletes versions, subjects and contexts. A soft-deleted schema keeps its id. A permanent deletion needs a soft deletion first. */
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 import { RegistryError } from '../model/errors.ts';
 import type { RegistryOptions, Version } from '../model/registry.ts';
 import { parseContext, qualifySubject, splitSubject } from '../model/subjects.ts';

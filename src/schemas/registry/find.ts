@@ -1,6 +1,6 @@
 /** Finds the version that has the schema of a request, however the schema is formatted. The rules for new schemas do not apply here. */
 import { createHash } from 'node:crypto';
-import type { Steps, Task } from '#platform';
+import type { Steps, Task } from '#util';
 import { RegistryError } from '../model/errors.ts';
 import type { ParsedSchema } from '../model/format.ts';
 import { subjectOfReference } from '../model/references.ts';

@@ -1,5 +1,5 @@
 /** Finds subjects, versions and schemas. The messages for missing ones are Confluent's, because some clients compare them. */
-import type { Steps, Task } from '#platform';
+import type { Steps, Task } from '#util';
 import { RegistryError } from '../model/errors.ts';
 import type { ParsedSchema, ParseOptions } from '../model/format.ts';
 import { resolveReferences, subjectOfReference } from '../model/references.ts';

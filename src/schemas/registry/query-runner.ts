@@ -1,4 +1,5 @@
-import { type Clock, Semaphore } from '#platform';
+import type { Clock } from '#platform';
+import { Semaphore } from '#util';
 import { RegistryError } from '../model/errors.ts';
 import type { Core, Query } from './decision.ts';
 import type { RegistryState } from './state.ts';

@@ -2,7 +2,7 @@
  * The records of `_schemas`, in the format of Confluent's registry. Compaction compares the bytes of keys, so the order of their properties
  * must never change: a tombstone with another key would let a deleted schema return.
  */
-import { isNestedDeeper } from '#notation';
+import { isNestedDeeper } from '#text';
 import { schemaTypes } from '../model/format.ts';
 import { compatibilityLevels, type Mode, modes, type RegistryConfig, type SchemaContent } from '../model/registry.ts';
 import { qualifySubject, splitSubject } from '../model/subjects.ts';

@@ -1,5 +1,5 @@
 /** A registration finds a schema, admits a new one, or copies one from another registry. */
-import type { Task } from '#platform';
+import type { Task } from '#util';
 import { RegistryError } from '../model/errors.ts';
 import { schemaLimits } from '../model/limits.ts';
 import { subjectOfReference } from '../model/references.ts';

@@ -1,5 +1,5 @@
 /** Reads the schema of a request, without validating it. */
-import type { Task } from '#platform';
+import type { Task } from '#util';
 import { RegistryError } from '../model/errors.ts';
 import { type ParsedSchema, type ParseOptions, type SchemaType, schemaTypes } from '../model/format.ts';
 import { schemaLimits } from '../model/limits.ts';

@@ -1,5 +1,5 @@
 /** Configs and modes. They come from the subject, then from its context, then from the context `.__GLOBAL`. */
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 import { RegistryError } from '../model/errors.ts';
 import { subjectOfReference } from '../model/references.ts';
 import type { CompatibilityLevel, ConfigChange, Mode, RegistryConfig, RegistryOptions } from '../model/registry.ts';

@@ -1,17 +1,6 @@
-import { formatBytes } from '#notation';
-import {
-  type BackoffPolicy,
-  backoffs,
-  type Clock,
-  ignoreError,
-  type Logger,
-  type Random,
-  resultWithin,
-  retry,
-  Semaphore,
-  SingleFlight,
-  sleep,
-} from '#platform';
+import { type BackoffPolicy, backoffs, type Clock, ignoreError, type Logger, type Random, resultWithin, retry, sleep } from '#platform';
+import { formatBytes } from '#text';
+import { Semaphore, SingleFlight } from '#util';
 import { RegistryError } from '../model/errors.ts';
 import type { RegistryOptions } from '../model/registry.ts';
 import { schemasTopic } from '../model/subjects.ts';

@@ -1,6 +1,7 @@
-import { tryParseJson } from '#notation';
-import { fetchText, isError, Semaphore, type TextRequest, type TextResponse } from '#platform';
+import { fetchText, type TextRequest, type TextResponse } from '#platform';
 import { truncateText } from '#protocol';
+import { tryParseJson } from '#text';
+import { isError, Semaphore } from '#util';
 import { RegistryError } from '../model/errors.ts';
 
 const mediaType = 'application/vnd.schemaregistry.v1+json';

@@ -1,8 +1,9 @@
 import { X509Certificate } from 'node:crypto';
-import { type Clock, Semaphore } from '#platform';
+import type { Clock } from '#platform';
 import { KafkaError, type RequestOf, type ResponseInput } from '#protocol';
 import type { alterCertificates, describeCertificates } from '#protocol/extensions/certificates.ts';
 import { anonymous, type ClientConnection } from '#transport';
+import { Semaphore } from '#util';
 import type { CertificateRequest } from './authority.ts';
 import { authorityIdOf, createKey, formatKey, type NewKey, parseCertificates, parseKeys } from './keys.ts';
 import { brokerIdIn } from './names.ts';

@@ -1,4 +1,4 @@
-import { getOrInsert } from '#platform';
+import { getOrInsert } from '#util';
 import { createKey, type KeyPair } from './keys.ts';
 
 /** A certificate authority in memory. Test clusters use it, so that no certificate or key is ever written to disk. */

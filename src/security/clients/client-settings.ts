@@ -1,8 +1,8 @@
 import { fileURLToPath } from 'node:url';
 import type { ScramMechanism } from '#metadata';
-import { decodeText } from '#notation';
 import type { ClientTls, Clock, Disk, Random } from '#platform';
 import { KafkaError } from '#protocol';
+import { decodeText } from '#text';
 import type { ClientSecurity, SaslClient } from '#transport';
 import { type JaasConfig, parseJaasConfig } from '../sasl/jaas-config.ts';
 import { readClientTls, readProviderTls } from '../tls/key-stores.ts';

@@ -1,5 +1,5 @@
-import { tryParseJson } from '#notation';
 import { type ClientTls, type Clock, fetchText } from '#platform';
+import { tryParseJson } from '#text';
 
 const requestTimeoutMs = 10_000;
 /** A token is replaced when this fraction of its lifetime has passed, as in Kafka's clients. */

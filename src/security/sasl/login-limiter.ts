@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
-import { BoundedMap, type Clock, getOrInsert, type Timer } from '#platform';
+import type { Clock, Timer } from '#platform';
 import { KafkaError } from '#protocol';
+import { BoundedMap, getOrInsert } from '#util';
 
 /** Number of wrong passwords that cause no delay. */
 const burst = 10;

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
-import { type Clock, getOrInsert } from '#platform';
+import type { Clock } from '#platform';
+import { getOrInsert } from '#util';
 import { type LoginAttempt, TooManyLoginsError } from './login-limiter.ts';
 
 /** Maximum wait for a slot. kafkajs and the Java client wait as long for their first login. */

@@ -1,6 +1,6 @@
 import { emptyImage, type ScramCredentialsImage } from '#metadata';
-import { getOrInsert } from '#platform';
 import { type ClientConnection, type LiveLogin, permanentLogin } from '#transport';
+import { getOrInsert } from '#util';
 import type { VerifiedUser } from './sasl-server.ts';
 
 /**

@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import type { ScramCredentialsImage } from '#metadata';
-import { SeededRandom, Semaphore } from '#platform';
+import { SeededRandom } from '#platform';
+import { Semaphore } from '#util';
 import { PasswordVerifier } from './password-verifier.ts';
 import * as scramProof from './scram-proof.ts';
 import { scramUsers } from './testing.ts';

@@ -1,6 +1,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { minScramIterations, type ScramCredential, type ScramMechanism } from '#metadata';
-import { BoundedMap, type Random } from '#platform';
+import type { Random } from '#platform';
+import { BoundedMap } from '#util';
 import { type ScheduleDerivation, userPrincipal, type VerifiedUser } from './sasl-server.ts';
 import { isScramPassword } from './scram-proof.ts';
 

@@ -7,7 +7,8 @@ import {
   type ScramMechanism,
   scramSaltBytes,
 } from '#metadata';
-import { getOrInsert, type Random } from '#platform';
+import type { Random } from '#platform';
+import { getOrInsert } from '#util';
 import { invalidCredentials, type LoginLimits, loginError, type SaslServer, type SaslStep, userPrincipal } from './sasl-server.ts';
 import { type ClientFirstMessage, parseClientFinal, parseClientFirst } from './scram-messages.ts';
 import { isClientProof, sign } from './scram-proof.ts';

@@ -1,8 +1,9 @@
 import { createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
-import { decodeText } from '#notation';
-import { backoffs, type Clock, type Disk, fetchText, InFlight, type Logger, waitUpTo } from '#platform';
+import { backoffs, type Clock, type Disk, fetchText, type Logger, waitUpTo } from '#platform';
 import { KafkaError } from '#protocol';
+import { decodeText } from '#text';
+import { InFlight } from '#util';
 import { readProviderTls } from '../tls/key-stores.ts';
 
 const fetchTimeoutMs = 5_000;

@@ -1,6 +1,6 @@
 import type { RE2JS } from 're2js';
-import { compileRe2, isError } from '#platform';
 import { KafkaError } from '#protocol';
+import { compileRe2, isError } from '#util';
 
 /** Maps the distinguished name of a certificate to a user name; undefined if no rule matches. */
 export type PrincipalMapping = (distinguishedName: string) => string | undefined;

@@ -1,7 +1,8 @@
 import type { ListenerConfigName } from '#metadata';
-import { splitList } from '#notation';
-import { type ClientAuth, type Disk, isError, isKnownCipher, type Logger, type ServerTls } from '#platform';
+import { type ClientAuth, type Disk, isKnownCipher, type Logger, type ServerTls } from '#platform';
 import { KafkaError } from '#protocol';
+import { splitList } from '#text';
+import { isError } from '#util';
 import { readKeyStores, type SettingReader } from './key-stores.ts';
 
 const secureVersions: readonly string[] = ['TLSv1.2', 'TLSv1.3'];

@@ -1,4 +1,3 @@
-import type { Steps, Task } from '#platform';
 import {
   buildRecordBatch,
   type DecompressionAccount,
@@ -8,6 +7,7 @@ import {
   type RecordBatch,
   withMemory,
 } from '#protocol';
+import type { Steps, Task } from '#util';
 import type { AbortedTransaction } from '../format/transaction-index.ts';
 import type { ProducerState } from '../producers/producer-state.ts';
 import type { OffsetMap } from './offset-map.ts';

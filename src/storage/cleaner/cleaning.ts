@@ -1,5 +1,5 @@
-import type { Steps, Task } from '#platform';
 import { type MemoryLease, type RecordBatch, withMemory } from '#protocol';
+import type { Steps, Task } from '#util';
 import type { LogHost } from '../log/log-host.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import type { Segment } from '../segment/segment.ts';

@@ -1,6 +1,7 @@
 import { AssertionError } from 'node:assert/strict';
-import { Semaphore, sleep } from '#platform';
+import { sleep } from '#platform';
 import { KafkaError } from '#protocol';
+import { Semaphore } from '#util';
 import { CorruptLogError, NoSpaceError } from '../format/errors.ts';
 import { isCompacted } from '../format/log-config.ts';
 import type { LogHost } from '../log/log-host.ts';

@@ -1,5 +1,6 @@
-import { type Clock, sleep, TokenBucket } from '#platform';
+import { type Clock, sleep } from '#platform';
 import { RecordBatch } from '#protocol';
+import { TokenBucket } from '#util';
 import { batchSizeAt } from '../format/batch-scan.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import { type ReadableSegment, type SegmentView, StaleViewError } from '../segment/segment-view.ts';

@@ -1,4 +1,5 @@
-import { type Clock, type Disk, SingleFlight } from '#platform';
+import type { Clock, Disk } from '#platform';
+import { SingleFlight } from '#util';
 import {
   cleanedOffsetFile,
   highWatermarkFile,

@@ -1,21 +1,18 @@
 import assert from 'node:assert/strict';
 import {
-  awaitLater,
-  BoundedMap,
   background,
   type Disk,
   DiskError,
   type DiskLock,
-  DurationHistogram,
   directoryOf,
   type Logger,
   type NameRules,
   nameRulesOf,
-  SingleFlight,
   sleep,
   type Timer,
 } from '#platform';
 import { KafkaError } from '#protocol';
+import { awaitLater, BoundedMap, DurationHistogram, SingleFlight } from '#util';
 import { type CleanerSettings, LogCleaner } from '../cleaner/log-cleaner.ts';
 import { Scrubber } from '../cleaner/scrubber.ts';
 import { BackgroundWrites } from '../disk/background-writes.ts';

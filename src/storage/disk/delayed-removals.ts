@@ -1,4 +1,5 @@
-import { type Clock, type Disk, DiskError, firstIndexWhere, type Timer } from '#platform';
+import { type Clock, type Disk, DiskError, type Timer } from '#platform';
+import { firstIndexWhere } from '#util';
 
 /** Time until the next attempt to remove a file that another program keeps open. */
 const busyFileDelayMs = 300_000;

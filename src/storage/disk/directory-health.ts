@@ -1,6 +1,7 @@
 import { AssertionError } from 'node:assert/strict';
-import { DiskError, isError, type Logger } from '#platform';
+import { DiskError, type Logger } from '#platform';
 import { KafkaError } from '#protocol';
+import { isError } from '#util';
 import { CorruptLogError, FailedWriteError, NoSpaceError } from '../format/errors.ts';
 
 export interface DirectoryHealthOptions {

@@ -1,4 +1,4 @@
-import { firstIndexWhere } from '#platform';
+import { firstIndexWhere } from '#util';
 
 /** The parts of a log file whose batches have a correct checksum: file positions from..to, in ascending order, with gaps between them. */
 export class VerifiedParts {

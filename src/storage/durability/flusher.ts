@@ -1,5 +1,6 @@
-import { awaitLater, backoffMs, backoffs, type Clock, type DurationHistogram, Semaphore } from '#platform';
+import { backoffMs, backoffs, type Clock } from '#platform';
 import { KafkaError } from '#protocol';
+import { awaitLater, type DurationHistogram, Semaphore } from '#util';
 import { NoSpaceError } from '../format/errors.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { JournaledLog } from '../journal/journal-file.ts';

@@ -1,4 +1,5 @@
-import { type Disk, DiskError, InvalidInputError, readTextIfExists } from '#platform';
+import { type Disk, DiskError, readTextIfExists } from '#platform';
+import { InvalidInputError } from '#util';
 import { ownFiles } from './own-files.ts';
 
 /**

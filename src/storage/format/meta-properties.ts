@@ -1,5 +1,5 @@
-import { parseProperties } from '#notation';
 import { type Disk, readTextIfExists } from '#platform';
+import { parseProperties } from '#text';
 import { LogDirectoryError } from './errors.ts';
 
 /** Content of `meta.properties`, which says to which cluster and broker a data directory belongs. */

@@ -1,5 +1,5 @@
-import { parseProperties } from '#notation';
 import { type Disk, readTextIfExists } from '#platform';
+import { parseProperties } from '#text';
 
 export const partitionMetadataFileName = 'partition.metadata';
 /** The file of a new partition ends with this line until its first flush. Apache Kafka reads only the two lines before it. */

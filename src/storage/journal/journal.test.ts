@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
-import { DiskError, DurationHistogram } from '#platform';
+import { DiskError } from '#platform';
 import { KafkaError } from '#protocol';
+import { DurationHistogram } from '#util';
 import { CorruptLogError } from '../index.ts';
 import { batchOf, createLog, openDirectory, startWorld, topicId, waitForDisk } from '../testing.ts';
 import { blockBytes } from './frame.ts';

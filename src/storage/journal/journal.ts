@@ -1,5 +1,6 @@
-import { awaitLater, backoffMs, backoffs, type Clock, type Disk, type DurationHistogram, type Timer } from '#platform';
+import { backoffMs, backoffs, type Clock, type Disk, type Timer } from '#platform';
 import type { KafkaError } from '#protocol';
+import { awaitLater, type DurationHistogram } from '#util';
 import type { NoSpaceError } from '../format/errors.ts';
 import { ownFiles } from '../format/own-files.ts';
 import { entriesOf, FrameBuilder } from './frame.ts';

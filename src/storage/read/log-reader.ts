@@ -1,5 +1,6 @@
-import { type Clock, DiskError, type Task } from '#platform';
+import { type Clock, DiskError } from '#platform';
 import { batchesIn, type DecompressionAccount, KafkaError, RecordBatch, recordBatchHeaderSize, withMemory } from '#protocol';
+import type { Task } from '#util';
 import { baseOffsetAt, describeInvalidBatch, describeInvalidHeader, describeOverlap, endOffsetOf } from '../format/batch-scan.ts';
 import type { EpochCache } from '../format/epoch-cache.ts';
 import { CorruptLogError } from '../format/errors.ts';

@@ -1,5 +1,6 @@
-import { type DiskFile, finishSteps } from '#platform';
+import type { DiskFile } from '#platform';
 import { buildEmptyBatch, maxOffset, RecordBatch, recordBatchHeaderSize } from '#protocol';
+import { finishSteps } from '#util';
 import {
   baseOffsetAt,
   batchSizeAt,

@@ -1,5 +1,5 @@
-import { BoundedMap } from '#platform';
 import { KafkaError } from '#protocol';
+import { BoundedMap } from '#util';
 import type { LogCleaner } from '../cleaner/log-cleaner.ts';
 import type { LogHost } from '../log/log-host.ts';
 import type { PartitionLog } from '../log/partition-log.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest';
-import { finishSteps } from '#platform';
 import { batchesIn, buildEndTransactionMarker, type RecordBatch } from '#protocol';
+import { finishSteps } from '#util';
 import { segmentFileName } from '../format/file-names.ts';
 import type { LogDirectory, PartitionLog } from '../index.ts';
 import { DamageScan } from '../segment/damage-scan.ts';

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { DiskError, type Steps } from '#platform';
+import { DiskError } from '#platform';
 import { KafkaError, maxOffset, RecordBatch } from '#protocol';
+import type { Steps } from '#util';
 import { SegmentCopy } from '../cleaner/segment-copy.ts';
 import { EpochCache } from '../format/epoch-cache.ts';
 import { NoSpaceError } from '../format/errors.ts';

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { DiskError, type Steps } from '#platform';
+import { DiskError } from '#platform';
 import { KafkaError, RecordBatch, recordBatchHeaderSize } from '#protocol';
+import type { Steps } from '#util';
 import {
   baseOffsetAt,
   batchSizeAt,

@@ -1,5 +1,6 @@
-import { copyToKeep, type Disk, DiskError, type DiskFile, firstIndexWhere } from '#platform';
+import { type Disk, DiskError, type DiskFile } from '#platform';
 import { crc32c } from '#protocol';
+import { copyToKeep, firstIndexWhere } from '#util';
 
 const maxEntriesPerPage = 512;
 const minEntriesPerPage = 2;

@@ -1,4 +1,4 @@
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 import type { AbortedTransaction } from '../format/transaction-index.ts';
 import type { DamagedRanges } from './damaged-ranges.ts';
 import type { IndexedPosition } from './offset-index.ts';

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { type Clock, type Disk, DiskError, type DiskFile, firstIndexWhere, type Random } from '#platform';
+import { type Clock, type Disk, DiskError, type DiskFile, type Random } from '#platform';
 import { KafkaError, type RecordBatch } from '#protocol';
+import { firstIndexWhere } from '#util';
 import type { BackgroundWrites } from '../disk/background-writes.ts';
 import type { BlockMemory } from '../disk/block-memory.ts';
 import { BufferedFile } from '../disk/buffered-file.ts';

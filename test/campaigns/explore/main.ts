@@ -1,7 +1,7 @@
 import assert from 'node:assert';
 import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
-import { Semaphore } from '#platform';
+import { Semaphore } from '#util';
 import { type Attempt, checkVerdict, type Example, examples } from './examples.ts';
 import { exploreInProcess } from './run.ts';
 

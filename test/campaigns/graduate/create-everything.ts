@@ -1,17 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  addAcls,
-  alterQuotas,
-  alterSettings,
-  type Cluster,
-  commitAsNonMember,
-  createTopic,
-  type KnownTopic,
-  newIdentity,
-  Producer,
-  readMetadata,
-  setPassword,
-} from '#client';
+import { addAcls, alterQuotas, commitAsNonMember, setPassword } from '#admin';
+import { alterSettings, type Cluster, createTopic, type KnownTopic, newIdentity, Producer, readMetadata } from '#client';
 import { Transactions } from '#client/producer/transactions.ts';
 import { SystemRandom } from '#platform';
 import { toUserPrincipal } from '#security';

@@ -1,19 +1,6 @@
 import { createHash } from 'node:crypto';
-import {
-  type Cluster,
-  committedOffsets,
-  describeSettings,
-  findAcls,
-  findQuotas,
-  findUsers,
-  type KnownTopic,
-  listGroupStates,
-  quotasToJson,
-  readMetadata,
-  readPartition,
-  storedBatchesOf,
-  toAclFilters,
-} from '#client';
+import { describeSettings, findAcls, findQuotas, findUsers, quotasToJson, toAclFilters } from '#admin';
+import { type Cluster, committedOffsets, type KnownTopic, listGroupStates, readMetadata, readPartition, storedBatchesOf } from '#client';
 import { KafkaError, type RecordBatch } from '#protocol';
 import { describeProducers } from '#protocol/apis/describe-producers.ts';
 import { describeTransactions } from '#protocol/apis/describe-transactions.ts';

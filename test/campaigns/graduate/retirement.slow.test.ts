@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { expect, onTestFinished, test } from 'vitest';
+import { describeBrokers, describeSettings } from '#admin';
 import { mainFile } from '#cli/testing.ts';
-import { alterSettings, describeBrokers, describeSettings, readMetadata, readQuorum } from '#client';
+import { alterSettings, readMetadata, readQuorum } from '#client';
 import { listPartitionReassignments } from '#protocol/apis/list-partition-reassignments.ts';
 import { thirdParty } from '../../compatibility/clients/installed.ts';
 import { LoadClients } from '../../support/load/clients.ts';

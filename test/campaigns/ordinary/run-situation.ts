@@ -1,8 +1,9 @@
 import { createInterface } from 'node:readline';
+import { commitAsNonMember } from '#admin';
 import { Program as Process } from '#cli/testing.ts';
-import { commitAsNonMember, createTopic, findOffsetsOrThrow, latestTimestamp, withRetry } from '#client';
-import { Semaphore } from '#platform';
+import { createTopic, findOffsetsOrThrow, latestTimestamp, withRetry } from '#client';
 import { metadata } from '#protocol/apis/metadata.ts';
+import { Semaphore } from '#util';
 import type { Program } from '../../compatibility/clients/programs.ts';
 import { until } from '../../support/until.ts';
 import type { OrdinaryCluster } from './clusters.ts';

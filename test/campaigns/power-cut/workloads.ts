@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import kafkajs from 'kafkajs';
-import { commitAsNonMember, committedOffsets, createTopic, isRetriableFailure } from '#client';
+import { commitAsNonMember } from '#admin';
+import { committedOffsets, createTopic, isRetriableFailure } from '#client';
 import { type Random, SeededRandom } from '#platform';
 import { buildRecordBatch, isRetriable, KafkaError } from '#protocol';
 import { check, History } from '../../support/history/index.ts';

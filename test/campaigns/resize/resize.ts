@@ -1,6 +1,7 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describeBrokers, readMetadata, readQuorum } from '#client';
+import { describeBrokers } from '#admin';
+import { readMetadata, readQuorum } from '#client';
 import { until } from '../../support/until.ts';
 import { maxResponseBytes, ResizedCluster, timeoutMs } from './cluster.ts';
 import { Load, type Period, topics } from './load.ts';

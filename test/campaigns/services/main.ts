@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
-import { Semaphore } from '#platform';
+import { Semaphore } from '#util';
 import { formatMedian } from '../../../benchmarks/statistics.ts';
 import { chooseClients, runTests } from './clients.ts';
 import type { TestSeries } from './node/run.ts';

@@ -5,8 +5,8 @@
  */
 import { parseArgs } from 'node:util';
 import { SeededRandom } from '#platform';
-import { finishSteps } from '#platform/steps.ts';
 import { type ParsedSchema, PayloadError, parseSchema, RegistryError, type SchemaText } from '#schemas';
+import { finishSteps } from '#util';
 import { generatePair } from './generate.ts';
 import { type Answer, askApacheAvro, findRoundTripProblem, type Question } from './oracle.ts';
 

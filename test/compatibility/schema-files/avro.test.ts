@@ -1,9 +1,9 @@
 import { dirname } from 'node:path';
 import { expect, test } from 'vitest';
-import { NodeClock, wait } from '#platform';
-import { finishSteps } from '#platform/steps.ts';
+import { NodeClock } from '#platform';
 import { parseSchema, resolveReferences, type SchemaRequest, type SchemaText } from '#schemas';
 import { createTestRegistry } from '#schemas/testing.ts';
+import { finishSteps, wait } from '#util';
 import { askApacheAvro, findRoundTripProblem } from '../avro-oracle/oracle.ts';
 import { type FileInJar, filesInJars } from './jars.ts';
 

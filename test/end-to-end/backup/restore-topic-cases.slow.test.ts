@@ -1,8 +1,9 @@
 /** Restores unusual logs into three brokers. restore-topic.slow.test.ts tests the command with a real bucket. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { describeSettings, restoreTopic, TopicInUseError } from '#admin';
+import { commitBatch, fakePoint } from '#admin/restore/testing.ts';
 import { createCommandClient } from '#cli/command-client.ts';
-import { type Cluster, committedOffsets, createTopic, describeSettings, RemoteCluster, restoreTopic, TopicInUseError } from '#client';
-import { commitBatch, fakePoint } from '#client/restore/testing.ts';
+import { type Cluster, committedOffsets, createTopic, RemoteCluster } from '#client';
 import { NetworkError, NodeClock } from '#platform';
 import { buildRecordBatch } from '#protocol';
 import { joinGroup } from '#protocol/apis/join-group.ts';

@@ -5,7 +5,7 @@ import { createServer, get as getHttps, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { quoteForShell } from '#platform/command-line.ts';
+import { quoteForShell } from '#util';
 import { run } from '../../support/processes.ts';
 import { type ControlPlane, namespace } from './control-plane.ts';
 import type { EndpointSlice, List, Metadata, Pod, Probe } from './objects.ts';

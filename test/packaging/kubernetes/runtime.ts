@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { mainFile, type Program } from '#cli/testing.ts';
-import { quoteForShell } from '#platform/command-line.ts';
+import { quoteForShell } from '#util';
 import { type Image, imitateImage, mountOver, unmount } from '../../support/dockerfile.ts';
 import { SimulatedNetwork } from '../../support/namespaces.ts';
 import type { Pod } from './objects.ts';

@@ -1,4 +1,4 @@
-import { formatBrokerIds, formatBytes } from '#notation';
+import { formatBrokerIds, formatBytes } from '#text';
 import { formatCountOf, formatDuration } from '../../format.ts';
 import type { Goals } from './types.ts';
 

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatBytes } from '#notation';
+import { formatBytes } from '#text';
 import { formatCount } from '../../format.ts';
 import { DataTable } from '../data-table.tsx';
 import type { Plan } from './types.ts';

@@ -1,7 +1,7 @@
 import './goals.css';
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { formatBytes } from '#notation';
+import { formatBytes } from '#text';
 import { useLoad } from '../../api.ts';
 import { formatCount } from '../../format.ts';
 import { Choice } from '../choice.tsx';

@@ -1,6 +1,6 @@
 import './json.css';
 import type { ComponentChildren, JSX } from 'preact';
-import { escapeControls } from '#notation';
+import { escapeControls } from '#text';
 
 /** Matches a JSON token: a string (possibly cut off, and followed by a colon if it is a property name), a number, or a literal. */
 const token = /("(?:[^"\\]|\\.?)*"?)(?=(\s*:)?)|(-?\d[\d.eE+-]*)|true|false|null/g;

@@ -1,4 +1,4 @@
-import { endOfString, endOfValue, maxIndentedDepth, skipSpace } from '#notation';
+import { endOfString, endOfValue, maxIndentedDepth, skipSpace } from '#text';
 
 /** A line of indented JSON: a whole value, or the first or last line of an object or array. */
 export interface JsonLine {

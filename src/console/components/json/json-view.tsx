@@ -1,6 +1,6 @@
 import { type ComponentChildren, Fragment, type JSX } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { formatJsonPath, hasTooManyValues, isJsonStructure, membersOf, readableJson } from '#notation';
+import { formatJsonPath, hasTooManyValues, isJsonStructure, membersOf, readableJson } from '#text';
 import { formatCount, formatCountOf } from '../../format.ts';
 import { Code } from './code.tsx';
 import { type JsonLine, linesOf, pathOfLine } from './json-lines.ts';

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { parseSetting } from '#notation';
+import { parseSetting } from '#text';
 import { useLoad } from '../../api.ts';
 import { untilTypingPauses } from '../../typing.ts';
 import { Dialog } from '../dialog.tsx';

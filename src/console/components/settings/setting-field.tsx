@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { explainSetting, formatSetting, parseSetting, settingExamples } from '#notation';
+import { explainSetting, formatSetting, parseSetting, settingExamples } from '#text';
 import { SelectField, TextField } from '../field.tsx';
 import { choicesOf } from './setting-values.ts';
 

@@ -1,4 +1,4 @@
-import { parseBoolean } from '#notation';
+import { parseBoolean } from '#text';
 
 /** Values of settings that accept only some words. Settings of brokers have the same names with the prefix `log.`. */
 const choices: Readonly<Record<string, readonly string[]>> = {

@@ -2,7 +2,7 @@ import type { Setting, SettingsListProps } from './types.ts';
 import './settings.css';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { explainSetting } from '#notation';
+import { explainSetting } from '#text';
 import { useParameter } from '../../router.tsx';
 import { useMayChange } from '../../server.ts';
 import { SearchField } from '../search-field.tsx';

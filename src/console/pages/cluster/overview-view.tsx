@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { formatBrokerIds } from '#notation';
+import { formatBrokerIds } from '#text';
 import { api, useLoad } from '../../api.ts';
 import { GoalProgress } from '../../components/goals/goal-progress.tsx';
 import { useGoals } from '../../components/goals/use-goals.ts';

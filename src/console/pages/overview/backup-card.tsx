@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatBytes } from '#notation';
+import { formatBytes } from '#text';
 import { api, useLoad } from '../../api.ts';
 import { ErrorNotice } from '../../components/error-notice.tsx';
 import { FactList } from '../../components/fact-list.tsx';

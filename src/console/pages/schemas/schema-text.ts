@@ -1,4 +1,4 @@
-import { findJsonError, indentJson } from '#notation';
+import { findJsonError, indentJson } from '#text';
 
 /** Maximum length of a line with a whole object or array. */
 const maxJoinedLength = 100;

@@ -1,4 +1,4 @@
-import { parseBoolean } from '#notation';
+import { parseBoolean } from '#text';
 
 /** The topic that a subject is named after. */
 export interface SubjectTopic {

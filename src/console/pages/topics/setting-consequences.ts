@@ -1,4 +1,4 @@
-import { explainSetting } from '#notation';
+import { explainSetting } from '#text';
 import { api } from '../../api.ts';
 import type { Setting } from '../../components/settings/types.ts';
 import { formatCount, formatCountOf } from '../../format.ts';

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { explainSetting, formatBytes } from '#notation';
+import { explainSetting, formatBytes } from '#text';
 import { api, useLoad } from '../../api.ts';
 import { formatCount, formatCountOf } from '../../format.ts';
 import { Link, pathOf } from '../../router.tsx';

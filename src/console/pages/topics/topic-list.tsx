@@ -2,7 +2,7 @@ import type { Topic } from './types.ts';
 import './topics.css';
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
-import { formatBytes } from '#notation';
+import { formatBytes } from '#text';
 import { api, useLoad } from '../../api.ts';
 import { ErrorNotice } from '../../components/error-notice.tsx';
 import { Icon } from '../../components/icon.tsx';

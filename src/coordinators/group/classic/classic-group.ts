@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { copyToKeep, IdMap, IdSet } from '#platform';
 import { KafkaError } from '#protocol';
 import type { GroupMetadataValueInput } from '#protocol/stored/classic-groups.ts';
 import { consumerProtocolType, decodeSubscription } from '#protocol/stored/subscription.ts';
+import { copyToKeep, IdMap, IdSet } from '#util';
 import { StateSize } from '../../runtime/index.ts';
 import type { DecisionBuilder } from '../decision-builder.ts';
 import type { AwaitedMember, Group, OffsetCommitter, TopicToCommit } from '../group.ts';

@@ -1,5 +1,5 @@
-import { copyToKeep } from '#platform';
 import type { JoinGroupRequest } from '#protocol/apis/join-group.ts';
+import { copyToKeep } from '#util';
 import type { MemberProtocol } from './member.ts';
 
 /** Client id and address of the client that sent a request. */

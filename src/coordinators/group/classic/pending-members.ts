@@ -1,4 +1,4 @@
-import { IdSet } from '#platform';
+import { IdSet } from '#util';
 import type { StateSize } from '../../runtime/index.ts';
 import type { DecisionBuilder } from '../decision-builder.ts';
 import { bytesOfPendingMember } from '../state-bytes.ts';

@@ -1,4 +1,4 @@
-import { IdMap } from '#platform';
+import { IdMap } from '#util';
 import type { MemberProtocol } from './member.ts';
 
 /** Counts how many members of a group support each assignment protocol, so that a JoinGroup request need not check all members. */

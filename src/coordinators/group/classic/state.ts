@@ -1,5 +1,5 @@
-import type { IdMap, IdSet } from '#platform';
 import type { SyncGroupRequest } from '#protocol/apis/sync-group.ts';
+import type { IdMap, IdSet } from '#util';
 import type { DecisionBuilder } from '../decision-builder.ts';
 import type { ClassicGroupRecord } from '../records.ts';
 import type { JoinRequest } from './join-request.ts';

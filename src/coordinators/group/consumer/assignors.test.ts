@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { finishSteps } from '#platform';
+import { finishSteps } from '#util';
 import { type Assignment, eachPartition, emptyAssignment, isSameAssignment, partitionCountOf } from '../modern/assignment.ts';
 import type { Assignor, AssignorMember } from './assignors/assignor.ts';
 import { assignors } from './assignors/index.ts';

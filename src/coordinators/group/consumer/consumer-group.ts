@@ -1,6 +1,6 @@
 import type { AclImage } from '#metadata';
-import { copyToKeep, getOrInsert } from '#platform';
 import type { ConsumerGroupMemberMetadataValueInput } from '#protocol/stored/consumer-groups.ts';
+import { copyToKeep, getOrInsert } from '#util';
 import type { TopicsImage } from '../decision-builder.ts';
 import type { Group, OffsetCommitter, TopicToCommit } from '../group.ts';
 import {

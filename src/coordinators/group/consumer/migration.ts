@@ -1,7 +1,7 @@
-import { IdMap } from '#platform';
 import { decodeMessageAt, InputMeter, KafkaError } from '#protocol';
 import { consumerProtocolAssignment } from '#protocol/stored/consumer-protocol.ts';
 import { consumerProtocolType, decodeSubscription } from '#protocol/stored/subscription.ts';
+import { IdMap } from '#util';
 import type { ClassicGroup } from '../classic/classic-group.ts';
 import { type ClassicMember, protocolMetadataOf } from '../classic/member.ts';
 import { discardClassicGroup, prepareRebalance } from '../classic/rebalance.ts';

@@ -1,7 +1,7 @@
 import { isInternalTopic } from '#metadata';
-import { isSameList } from '#notation';
-import { IdSet } from '#platform';
 import { KafkaError } from '#protocol';
+import { isSameList } from '#text';
+import { IdSet } from '#util';
 import type { ModernGroupDraft } from '../modern/draft.ts';
 import type { ConsumerGroupRecord } from '../records.ts';
 import type { ConsumerGroup } from './consumer-group.ts';

@@ -1,4 +1,4 @@
-import { idKey } from '#platform';
+import { idKey } from '#util';
 import { MapFork } from '../modern/map-fork.ts';
 import type { ConsumerMember } from './member.ts';
 

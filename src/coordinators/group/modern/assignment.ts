@@ -1,4 +1,4 @@
-import { getOrInsert } from '#platform';
+import { getOrInsert } from '#util';
 import type { TopicsImage } from '../decision-builder.ts';
 
 /** Assigned partitions, as a set of partition numbers for each topic id. Topics without assigned partitions are omitted. */

@@ -1,4 +1,5 @@
-import { backoffMs, backoffs, type Steps } from '#platform';
+import { backoffMs, backoffs } from '#platform';
+import type { Steps } from '#util';
 import type { DecisionBuilder } from '../decision-builder.ts';
 import type { Assignment } from './assignment.ts';
 

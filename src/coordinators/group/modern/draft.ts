@@ -1,4 +1,4 @@
-import { finishSteps, type Steps } from '#platform';
+import { finishSteps, type Steps } from '#util';
 import type { DecisionBuilder } from '../decision-builder.ts';
 import type { GroupRecord } from '../records.ts';
 import { hashTopics } from '../topics-hash.ts';

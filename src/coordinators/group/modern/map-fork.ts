@@ -1,4 +1,4 @@
-import { IdMap, IdSet } from '#platform';
+import { IdMap, IdSet } from '#util';
 
 /**
  * A copy of a map that is created in constant time: it stores only the changes, and reads all other entries from the original. The original

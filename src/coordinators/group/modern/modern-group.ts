@@ -1,5 +1,5 @@
-import { IdMap } from '#platform';
 import { KafkaError } from '#protocol';
+import { IdMap } from '#util';
 import { StateSize } from '../../runtime/index.ts';
 import type { TopicsImage } from '../decision-builder.ts';
 import type { GroupRecord } from '../records.ts';

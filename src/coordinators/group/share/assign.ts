@@ -1,4 +1,4 @@
-import { getOrInsert, IdMap, type Steps } from '#platform';
+import { getOrInsert, IdMap, type Steps } from '#util';
 import type { Assignment } from '../modern/assignment.ts';
 
 interface AssignableMember {

@@ -1,4 +1,4 @@
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 import { type Assignment, emptyAssignment, toTopicPartitions } from '../modern/assignment.ts';
 import { ModernGroupDraft } from '../modern/draft.ts';
 import type { ShareGroupRecord } from '../records.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { finishSteps } from '#platform';
 import type { ShareGroupHeartbeatRequest } from '#protocol/apis/share-group-heartbeat.ts';
+import { finishSteps } from '#util';
 import { StateMemory } from '../../runtime/index.ts';
 import { createTopics, TestCoordinator } from '../testing.ts';
 import { assignSharePartitions } from './assign.ts';

@@ -1,5 +1,5 @@
-import type { Steps } from '#platform';
 import type { StreamsGroupHeartbeatRequest } from '#protocol/apis/streams-group-heartbeat.ts';
+import type { Steps } from '#util';
 import { type Assignment, emptyAssignment } from '../modern/assignment.ts';
 import { ModernGroupDraft } from '../modern/draft.ts';
 import type { StreamsGroupRecord } from '../records.ts';

@@ -1,5 +1,5 @@
-import { getOrInsert, idKey } from '#platform';
 import type { StreamsGroupHeartbeatResponseInput } from '#protocol/apis/streams-group-heartbeat.ts';
+import { getOrInsert, idKey } from '#util';
 import type { TopicsImage } from '../decision-builder.ts';
 import type { StreamsGroup } from './streams-group.ts';
 import { type TaskIds, toTaskLists } from './tasks.ts';

@@ -1,5 +1,5 @@
-import { getOrInsert } from '#platform';
 import type { StreamsGroupCurrentMemberAssignmentValue } from '#protocol/stored/streams-groups.ts';
+import { getOrInsert } from '#util';
 import type { Assignment, AssignmentEpochs } from '../modern/assignment.ts';
 import type { MemberState } from '../modern/reconcile.ts';
 import type { StreamsGroupRecord } from '../records.ts';

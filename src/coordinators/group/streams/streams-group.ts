@@ -1,4 +1,4 @@
-import { IdMap } from '#platform';
+import { IdMap } from '#util';
 import type { TopicsImage } from '../decision-builder.ts';
 import type { Group, OffsetCommitter, TopicToCommit } from '../group.ts';
 import type { Assignment } from '../modern/assignment.ts';

@@ -1,9 +1,8 @@
 import fs from 'node:fs';
+import { InFlight, shortText } from '#util';
 import { ignoreError } from '../../background.ts';
 import type { Clock } from '../../clock.ts';
-import { InFlight } from '../../in-flight.ts';
 import { ObjectStoreError } from '../../object-store.ts';
-import { shortText } from '../../short-text.ts';
 import { errorCode } from '../disk-error.ts';
 import { fetchText, type TextRequest } from '../fetch-text.ts';
 import { type Profile, readProfile } from './aws-profile.ts';

@@ -1,6 +1,7 @@
 /** Turns the failures of S3 requests into errors that say what to do. */
+
+import { shortText } from '#util';
 import { ObjectStoreError, type ObjectStoreFailure } from '../../object-store.ts';
-import { shortText } from '../../short-text.ts';
 import { errorCode } from '../disk-error.ts';
 import type { Credentials } from './aws-credentials.ts';
 import type { HttpResponse } from './http-connections.ts';

@@ -1,6 +1,6 @@
 import fs from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
-import { isError } from '../../built-in-types.ts';
+import { isError } from '#util';
 import { DiskError } from '../../disk.ts';
 import { errorCode } from '../disk-error.ts';
 

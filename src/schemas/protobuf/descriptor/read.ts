@@ -1,5 +1,5 @@
 /** Reads a FileDescriptorProto. The field numbers are those of google/protobuf/descriptor.proto. */
-import { getOrInsert, type Steps } from '#platform';
+import { getOrInsert, type Steps } from '#util';
 import { quote } from '../../json-text/index.ts';
 import { invalidSchema } from '../../model/errors.ts';
 import {

@@ -1,5 +1,5 @@
 /** Writes a FileDescriptorProto as protoc does. The field numbers are those of google/protobuf/descriptor.proto. */
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 import {
   type Definition,
   Enum,

@@ -1,4 +1,4 @@
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 import { didYouMean } from '../../json-text/index.ts';
 import { invalidSchema } from '../../model/errors.ts';
 import {

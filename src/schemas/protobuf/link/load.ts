@@ -1,4 +1,4 @@
-import { finishSteps, type Steps } from '#platform/steps.ts';
+import { finishSteps, type Steps } from '#util';
 import { didYouMean, quote } from '../../json-text/index.ts';
 import { invalidSchema, RegistryError } from '../../model/errors.ts';
 import type { SchemaText } from '../../model/format.ts';

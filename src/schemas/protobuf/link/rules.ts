@@ -2,7 +2,7 @@
  * The rules of protoc that are not needed for parsing. They are checked because clients load our descriptors into Protobuf's libraries,
  * which enforce these rules.
  */
-import { firstIndexWhere, type Steps } from '#platform';
+import { firstIndexWhere, type Steps } from '#util';
 import { quote } from '../../json-text/index.ts';
 import { type Definition, type Enum, type Field, type Message, type NumberRange, toCamelCase } from '../definitions.ts';
 

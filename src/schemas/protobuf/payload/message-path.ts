@@ -1,5 +1,5 @@
 /** The path of the message type at the start of a payload: a count and the indexes, as zigzag varints. A zero means the first message. */
-import { getOrInsert } from '#platform';
+import { getOrInsert } from '#util';
 import type { Message, ProtoFile } from '../definitions.ts';
 import { protobufLimits } from '../limits.ts';
 import { readZigzag } from './scalars.ts';

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { getOrInsert } from '#platform';
+import { getOrInsert } from '#util';
 import { Mismatch, Reader, toPayloadError, wireTypes } from './wire.ts';
 
 /** Deeper messages are shown as bytes. Each level reads its bytes again. */

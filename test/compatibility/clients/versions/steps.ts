@@ -9,7 +9,8 @@
  */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { alterSettings, type Cluster, commitAsNonMember, committedOffsets, prepareShareGroup } from '#client';
+import { commitAsNonMember } from '#admin';
+import { alterSettings, type Cluster, committedOffsets, prepareShareGroup } from '#client';
 import { sendToCoordinator } from '#client/coordinator.ts';
 import { consumerGroupHeartbeat } from '#protocol/apis/consumer-group-heartbeat.ts';
 import { KafkaClient } from '../../../support/kafka-client.ts';

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { explainSetting, parseSetting, settingExamples } from '#notation';
+import { explainSetting, parseSetting, settingExamples } from '#text';
 import { api } from '../../../api.ts';
 import { Dialog } from '../../../components/dialog.tsx';
 import { SelectField, TextField } from '../../../components/field.tsx';

@@ -1,4 +1,4 @@
-import { formatBytes } from '#notation';
+import { formatBytes } from '#text';
 
 export type QuotaClients = Readonly<Partial<Record<'user' | 'client-id' | 'ip', string | null>>>;
 

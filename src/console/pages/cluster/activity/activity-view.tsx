@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatBytes } from '#notation';
+import { formatBytes } from '#text';
 import { LoadResult } from '../../../components/load-result.tsx';
 import { Plot } from '../../../components/plot/lazy-plot.ts';
 import type { PlotProps } from '../../../components/plot/plot.tsx';

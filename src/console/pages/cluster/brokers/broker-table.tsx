@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { formatBytes } from '#notation';
+import { formatBytes } from '#text';
 import { api } from '../../../api.ts';
 import { DataTable } from '../../../components/data-table.tsx';
 import type { Goals } from '../../../components/goals/types.ts';

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { KafkaHttpError } from '#http/client/index.ts';
-import { parseSetting } from '#notation';
+import { parseSetting } from '#text';
 import { api, useLoad } from '../../../api.ts';
 import { Choice } from '../../../components/choice.tsx';
 import { Dialog } from '../../../components/dialog.tsx';

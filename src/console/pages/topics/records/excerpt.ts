@@ -1,4 +1,4 @@
-import { endOfString } from '#notation';
+import { endOfString } from '#text';
 
 /** Characters before a match that an excerpt keeps, if the cell is wide enough. */
 const maxContext = 16;

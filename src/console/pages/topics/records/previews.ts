@@ -1,6 +1,6 @@
 import { useRef, useState } from 'preact/hooks';
 import type { Bytes, KafkaRecord } from '#http/client/index.ts';
-import { isJsonStructure, readableJson } from '#notation';
+import { isJsonStructure, readableJson } from '#text';
 import type { Decoded, Decoder } from '../../../decode/use-decoder.ts';
 import { currentLocation } from '../../../router.tsx';
 import { sizeOf } from './record-buffer.ts';

@@ -1,7 +1,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useContext, useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { KafkaRecord } from '#http/client/index.ts';
-import { parseJsonPath, showHeader, valuesAt } from '#notation';
+import { parseJsonPath, showHeader, valuesAt } from '#text';
 import { Icon } from '../../../components/icon.tsx';
 import { Code } from '../../../components/json/code.tsx';
 import type { LazyColumn } from '../../../components/lazy-table/lazy-table.tsx';

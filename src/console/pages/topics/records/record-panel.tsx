@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
-import { formatBytes, indentJson, isJsonStructure, readableJson, readableText, showHeader } from '#notation';
+import { formatBytes, indentJson, isJsonStructure, readableJson, readableText, showHeader } from '#text';
 import { useLoad } from '../../../api.ts';
 import { CopyButton } from '../../../components/copy-button.tsx';
 import { ErrorNotice } from '../../../components/error-notice.tsx';

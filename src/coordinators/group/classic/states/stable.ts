@@ -1,4 +1,4 @@
-import { IdMap } from '#platform';
+import { IdMap } from '#util';
 import { waitForJoin } from '../join-group.ts';
 import { haveSameProtocols } from '../member.ts';
 import { markMemberSynced, prepareRebalance } from '../rebalance.ts';

@@ -1,4 +1,4 @@
-import type { Steps } from '#platform';
+import type { Steps } from '#util';
 import type { Assignment } from '../../modern/assignment.ts';
 
 export interface AssignorMember {

@@ -1,4 +1,4 @@
-import { getOrInsert, IdMap } from '#platform';
+import { getOrInsert, IdMap } from '#util';
 import { type Assignor, type AssignorMember, compareByInstanceAndMemberId } from './assignor.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { getOrInsert } from '#platform';
+import { getOrInsert } from '#util';
 import type { AssignorMember } from './assignor.ts';
 
 /** Members with the same subscription, grouped by their number of partitions. */

@@ -1,4 +1,4 @@
-import { getOrInsert, IdMap, type Steps } from '#platform';
+import { getOrInsert, IdMap, type Steps } from '#util';
 import { eachPartition } from '../../modern/assignment.ts';
 import { type Assignor, compareByInstanceAndMemberId } from './assignor.ts';
 import { type MemberLoad, SubscriberPools } from './subscriber-pools.ts';

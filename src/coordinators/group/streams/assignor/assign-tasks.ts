@@ -1,4 +1,4 @@
-import { getOrInsert, IdMap, type Steps } from '#platform';
+import { getOrInsert, IdMap, type Steps } from '#util';
 import { type Assignment, eachPartition } from '../../modern/assignment.ts';
 import type { TaskOffsets } from '../member.ts';
 import { parseTaskKey, type TaskRole, taskKey } from '../tasks.ts';

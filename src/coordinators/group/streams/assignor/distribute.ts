@@ -1,4 +1,4 @@
-import { getOrInsert, type Steps } from '#platform';
+import { getOrInsert, type Steps } from '#util';
 
 export interface Task {
   readonly name: string;

@@ -1,4 +1,4 @@
-import { firstIndexWhere } from '#platform';
+import { firstIndexWhere } from '#util';
 
 /** A member of a streams group, which is one stream thread, and the tasks that it gets. */
 export interface Thread {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { finishSteps } from '#platform';
+import { finishSteps } from '#util';
 import { emptyAssignment } from '../../modern/assignment.ts';
 import { type TaskRole, toTaskLists } from '../tasks.ts';
 import { listTasks } from '../testing.ts';

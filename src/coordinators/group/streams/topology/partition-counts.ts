@@ -1,5 +1,5 @@
-import { getOrInsert } from '#platform';
 import { KafkaError } from '#protocol';
+import { getOrInsert } from '#util';
 import { TopicProblem } from './topic-problem.ts';
 import type { Subtopology } from './topology.ts';
 

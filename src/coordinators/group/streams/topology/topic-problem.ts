@@ -1,4 +1,4 @@
-import { listFirst } from '#notation';
+import { listFirst } from '#text';
 
 import { type MemberStatus, statusCodes } from '../status.ts';
 

@@ -1,4 +1,4 @@
-import { allElements, findJsonError, formatJsonPath, type JsonStep, parseJsonPath } from '#notation';
+import { allElements, findJsonError, formatJsonPath, type JsonStep, parseJsonPath } from '#text';
 
 /** A longer value would not fit into a URL. */
 const maxOperandLength = 500;

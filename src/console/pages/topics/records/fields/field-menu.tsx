@@ -1,7 +1,7 @@
 import './fields.css';
 import type { JSX } from 'preact';
 import { useContext, useEffect, useRef } from 'preact/hooks';
-import { formatJsonPath, isJsonStructure, type JsonStep, parseJsonPath, valuesAt } from '#notation';
+import { formatJsonPath, isJsonStructure, type JsonStep, parseJsonPath, valuesAt } from '#text';
 import { useLoad } from '../../../../api.ts';
 import { CopyButton } from '../../../../components/copy-button.tsx';
 import { Icon } from '../../../../components/icon.tsx';

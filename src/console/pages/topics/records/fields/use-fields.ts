@@ -1,7 +1,7 @@
 import { createContext } from 'preact';
 import { useMemo } from 'preact/hooks';
 import type { KafkaRecord } from '#http/client/index.ts';
-import { formatJsonPath, parseJsonPath } from '#notation';
+import { formatJsonPath, parseJsonPath } from '#text';
 import { currentLocation, navigate, useLocation } from '../../../../router.tsx';
 import { pathOfList } from '../record-address.ts';
 import { type RecordQuery, readQuery, writeQuery } from '../record-query.ts';

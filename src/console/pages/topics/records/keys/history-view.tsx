@@ -2,7 +2,7 @@ import './history-view.css';
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { KafkaRecord } from '#http/client/index.ts';
-import { indentJson, isJsonStructure, readableJson } from '#notation';
+import { indentJson, isJsonStructure, readableJson } from '#text';
 import { CodeLines } from '../../../../components/code-lines/code-lines.tsx';
 import { diffLines, type Line, linesOf } from '../../../../components/code-lines/diff-lines.ts';
 import { ErrorNotice } from '../../../../components/error-notice.tsx';

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatBytes } from '#notation';
+import { formatBytes } from '#text';
 import { Field } from '../../../../components/field.tsx';
 import { changeFormat, type EditedBytes, type EditFormat } from './edited-bytes.ts';
 import { TextEditor } from './text-editor.tsx';

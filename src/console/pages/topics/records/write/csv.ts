@@ -1,4 +1,4 @@
-import { showHeader } from '#notation';
+import { showHeader } from '#text';
 import type { ShownRecord } from '../shown-record.ts';
 
 /** The byte order mark makes spreadsheets read the file as UTF-8. */

@@ -1,4 +1,4 @@
-import { isJsonStructure, readableText, toHex } from '#notation';
+import { isJsonStructure, readableText, toHex } from '#text';
 import { encodeText, parseHex } from '../../../../decode/bytes.ts';
 import { findSyntaxError } from './json-syntax.ts';
 

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { formatBytes } from '#notation';
+import { formatBytes } from '#text';
 import { Dialog } from '../../../../components/dialog.tsx';
 import { SelectField } from '../../../../components/field.tsx';
 import { notify } from '../../../../components/toasts.tsx';

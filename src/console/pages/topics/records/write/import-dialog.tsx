@@ -1,6 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { formatBytes } from '#notation';
+import { formatBytes } from '#text';
 import { useLoad } from '../../../../api.ts';
 import { Choice } from '../../../../components/choice.tsx';
 import { Dialog } from '../../../../components/dialog.tsx';

@@ -1,5 +1,5 @@
 import { printParseErrorCode, visit } from 'jsonc-parser';
-import { findJsonError } from '#notation';
+import { findJsonError } from '#text';
 
 const explanations: Readonly<Partial<Record<ReturnType<typeof printParseErrorCode>, string>>> = {
   InvalidSymbol: 'text needs double quotes',

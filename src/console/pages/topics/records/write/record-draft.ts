@@ -1,4 +1,4 @@
-import { indentJson } from '#notation';
+import { indentJson } from '#text';
 import type { ShownRecord } from '../shown-record.ts';
 import { type EditedBytes, editBytes, findError, toBytes } from './edited-bytes.ts';
 import type { NewRecord, ValueSchema } from './new-record.ts';

@@ -1,4 +1,4 @@
-import { decodeUtf8, RecordJson, type ValueFormat } from '#notation';
+import { decodeUtf8, RecordJson, type ValueFormat } from '#text';
 import { encodeText, fromBase64, toBase64 } from '../../../../decode/bytes.ts';
 import type { ShownRecord } from '../shown-record.ts';
 import type { NewRecord } from './new-record.ts';

@@ -1,5 +1,5 @@
 import { KafkaHttpError } from '#http/client/index.ts';
-import { decodeUtf8, toHex } from '#notation';
+import { decodeUtf8, toHex } from '#text';
 import { api } from '../../../../api.ts';
 import { toBase64 } from '../../../../decode/bytes.ts';
 import { formatCountOf } from '../../../../format.ts';

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { formatBytes, keptPartition, originOfDeadLetter } from '#notation';
+import { formatBytes, keptPartition, originOfDeadLetter } from '#text';
 import { Choice } from '../../../../components/choice.tsx';
 import { Dialog } from '../../../../components/dialog.tsx';
 import { SelectField } from '../../../../components/field.tsx';

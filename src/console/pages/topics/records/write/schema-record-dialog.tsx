@@ -1,6 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { indentJson } from '#notation';
+import { indentJson } from '#text';
 import { api, isNotFound, useLoad } from '../../../../api.ts';
 import { Dialog } from '../../../../components/dialog.tsx';
 import { Field, SelectField } from '../../../../components/field.tsx';

@@ -1,6 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { keptPartition, originOfDeadLetter } from '#notation';
+import { keptPartition, originOfDeadLetter } from '#text';
 import { api, useLoad } from '../../../../api.ts';
 import { Dialog } from '../../../../components/dialog.tsx';
 import { SelectField } from '../../../../components/field.tsx';

@@ -1,7 +1,7 @@
 import './write.css';
 import type { JSX } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
-import { compactJson, indentJson } from '#notation';
+import { compactJson, indentJson } from '#text';
 import type { FieldAttributes } from '../../../../components/field.tsx';
 import { findSyntaxError } from './json-syntax.ts';
 

@@ -1,0 +1,64 @@
+/** The tools of operators, which the command line and the HTTP API share. They reach a cluster only through client/. */
+
+export { type AclFilter, type AclSelection, addAcls, findAcls, removeAcls, toAclFilters } from './access/acls.ts';
+export {
+  addDeclaredAcls,
+  addDeclaredUsers,
+  type DeclaredAccessOptions,
+  type DeclaredUser,
+  type DeclaredUserState,
+  findDeclaredUserState,
+  hasHadUsers,
+} from './access/declared-access.ts';
+export {
+  alterQuotas,
+  findQuotas,
+  formatQuotaEntity,
+  type QuotaEntity,
+  type Quotas,
+  quotaEntityToJson,
+  quotasToJson,
+} from './access/quotas.ts';
+export { findUsers, removeCredential, scramMechanisms, setPassword, type User } from './access/users.ts';
+export { type BackupStatus, readBackupStatus } from './backup.ts';
+export { describeBrokers } from './brokers.ts';
+export { type ClusterStatus, type NodeStatus, type RunningMove, readClusterStatus } from './cluster-status.ts';
+export { createPartitionFinder } from './dead-letters/originals.ts';
+export { countOffsets, type LetterRange, type ResendResult, resendDeadLetters } from './dead-letters/resend.ts';
+export { describeSettings } from './describe-settings.ts';
+export { type DescribedPartition, type DescribedTopic, describeTopics, listTopicNames } from './describe-topics.ts';
+export { alterGoals, type GoalPlan, type GoalProgress, type GoalRequest, readGoalProgress } from './goals.ts';
+export { inspectTransaction } from './groups/blocked-groups.ts';
+export { deleteGroup } from './groups/delete-group.ts';
+export {
+  applyOffsetReset,
+  commitAsNonMember,
+  listPartitionsInScope,
+  type PlannedOffset,
+  planReset,
+  type ResetScope,
+  type ResetTarget,
+} from './groups/reset.ts';
+export { findTopicGroups } from './groups/topic-groups.ts';
+export {
+  findTopic,
+  findTopics,
+  isSystemTopic,
+  type ListedTopic,
+  listTopics,
+  readLastStableOffsets,
+  readOffsetBounds,
+} from './list-topics.ts';
+export { hasReplicaOutsideIsr, readMoves } from './moves.ts';
+export { TopicInUseError } from './restore/reserve-topic.ts';
+export { findUnfinishedRestore, restoreTopic, type TopicRestoreResult } from './restore/restore-topic.ts';
+export { countRecords, readPartitionTotals, sumTotals, type TopicTotals } from './topic-totals.ts';
+export {
+  abortHangingTransaction,
+  abortTransaction,
+  planAbort,
+  planHangingAbort,
+  type TransactionStart,
+} from './transactions/abort-transaction.ts';
+export { findHangingTransactions } from './transactions/hanging-transactions.ts';
+export { hangingTransactionAsJson, transactionAsJson } from './transactions/transaction-json.ts';
