@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 
 /** Each folder of src/ may import from the earlier rows. Folders in the same row must not import each other. */
 const layers = [
-  ['notation'],
+  ['util', 'text'],
   ['platform', 'protocol'],
   ['transport'],
   ['storage'],
@@ -13,6 +13,7 @@ const layers = [
   ['metadata'],
   ['replication', 'coordinators', 'security', 'schemas', 'bucket'],
   ['client'],
+  ['admin'],
   ['broker', 'init', 'container', 'migrate'],
   ['metrics', 'certificates'],
   ['http'],
@@ -21,13 +22,8 @@ const layers = [
 ];
 /** The folders that each file directly in src/ may import. */
 const rootFiles: Record<string, string[]> = { 'main.ts': ['cli', 'platform'], 'index.ts': ['embed'] };
-/** Small files without imports. protocol/ needs them to describe long work, to recognize errors, and for its optimizations. */
-const importedByAll = [
-  '#platform/steps.ts',
-  '#platform/built-in-types.ts',
-  '#platform/node/wasm-code.ts',
-  '#platform/node/optimizations/optimization.ts',
-];
+/** Small files of platform/ that protocol/ needs for its fast checksums and codecs. They import no other file of ours. */
+const importedByAll = ['#platform/node/wasm-code.ts', '#platform/node/optimizations/optimization.ts'];
 const storageLayers = 'format disk segment producers journal durability read recovery log cleaner repair directory'.split(' ');
 
 const root = join(import.meta.dirname, '..', 'src');
@@ -40,9 +36,11 @@ const folderOf = (path: string) => path.replace('#', '').split('/')[0]!;
 test('each folder of src/ is in a layer, and imports only from the layers before it', () => {
   const rank = (folder: string) => layers.findIndex((row) => row.includes(folder));
   const mayImport = (from: string, to: string) => rootFiles[from]?.includes(to) ?? (from === to || rank(to) < rank(from));
+  // The tests of a restore fill their cluster with the tools of operators.
+  const checked = imports.filter(({ from, to }) => !(to === '#admin' && /^broker\/restore\/.*\.test\.ts$/.test(from)));
 
   expect(new Set(paths.map(folderOf))).toEqual(new Set([...layers.flat(), ...Object.keys(rootFiles)]));
-  expect(imports.filter(({ from, to }) => !importedByAll.includes(to) && !mayImport(folderOf(from), folderOf(to)))).toEqual([]);
+  expect(checked.filter(({ from, to }) => !importedByAll.includes(to) && !mayImport(folderOf(from), folderOf(to)))).toEqual([]);
 });
 
 test("imports from another folder use its name, as in '#storage', instead of a relative path", () => {

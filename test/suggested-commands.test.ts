@@ -64,7 +64,7 @@ test("in hints, the value of a flag or setting is either the user's own value or
 });
 
 test('a broker never suggests a change to the cluster at the default address', () => {
-  const ofBrokers = commands.filter(({ path }) => !/^(cli|client|migrate)\//.test(path));
+  const ofBrokers = commands.filter(({ path }) => !/^(admin|cli|client|migrate)\//.test(path));
   const changesNoCluster = /^(backup status|topic recover|cluster certificates.*|graduate|.* --help)$/;
 
   expect(ofBrokers.filter(({ words }) => !changesNoCluster.test(words) && !words.endsWith(unknownAddress))).toEqual([]);

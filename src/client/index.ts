@@ -1,7 +1,6 @@
 /**
- * Kafka client that finds partition leaders and coordinators, and retries requests after a leader or coordinator has moved. Supports
- * producers, consumers, transactions, and the administration of consumer groups. The CLI uses this client over the network, and the HTTP
- * API uses it inside a broker.
+ * Kafka client that finds partition leaders and coordinators, and retries requests after a leader or coordinator has moved. It has
+ * producers, consumers, and the other requests that brokers send. The tools of operators are in admin/.
  */
 
 export { ByteParts } from './byte-parts.ts';

@@ -1,6 +1,6 @@
 import { AssertionError } from 'node:assert/strict';
 import { expect, test, vi } from 'vitest';
-import { BoundedMap, InFlight, Semaphore, TokenBucket } from '#util';
+import { Semaphore } from '#util';
 import { Backoff, background, backoffMs, ignoreError, resultWithin, retry, SimulatedWorld, silentLogger, sleep } from './index.ts';
 
 const world = new SimulatedWorld({ seed: 'toolkit' });
@@ -51,18 +51,6 @@ test.each([
   await expect(world.finish(result)).rejects.toThrow(error);
 });
 
-test('a bounded map evicts the entry that was set longest ago', () => {
-  const map = new BoundedMap<string, number>(2);
-
-  map.set('a', 1).set('b', 2).set('a', 3);
-  map.set('c', 4);
-
-  expect([...map]).toEqual([
-    ['a', 3],
-    ['c', 4],
-  ]);
-});
-
 test('background logs an error, ignores an abort, and rethrows a failed assertion', async () => {
   const log = { ...silentLogger, warn: vi.fn() };
   const fail = (error: unknown) => {
@@ -86,26 +74,6 @@ test('ignoreError ignores every error but a failed assertion', () => {
 
 test('a backoff of 0 ms stays 0 after thousands of failures', () => {
   expect(backoffMs({ initialMs: 0, maxMs: 0 }, 5_000)).toBe(0);
-});
-
-test('callers with the same key share a call until it ends, even if it fails', async () => {
-  const calls = new InFlight<string>();
-
-  const first = calls.join(() => Promise.reject(new Error('first')), 'a');
-  const joined = calls.join(async () => 'joined', 'a');
-  const other = calls.join(async () => 'other', 'b');
-
-  expect(joined).toBe(first);
-  await expect(first).rejects.toThrow('first');
-  expect([await other, await calls.join(async () => 'later', 'a'), calls.size]).toEqual(['other', 'later', 0]);
-});
-
-test('a token bucket without a limit never throttles, and is full when it gets a limit', () => {
-  const bucket = new TokenBucket(1);
-
-  bucket.take(1e9, Number.POSITIVE_INFINITY, 0);
-
-  expect([bucket.throttleMs(Number.POSITIVE_INFINITY, 0), bucket.available(100, 0)]).toEqual([0, 100]);
 });
 
 test('resultWithin returns the result or the error of work that ends in time, and otherwise undefined', async () => {

@@ -54,7 +54,8 @@ async function fetchNames(kind: NameKind, words: readonly string[]): Promise<str
     return (await resultWithin(nodePlatform().clock, namesTimeoutMs, subjects)) ?? [];
   }
   if (registry !== undefined) return [];
-  const [{ findUsers, isSystemTopic, listAllGroups, readMetadata }, { withCluster }] = await Promise.all([
+  const [{ findUsers, isSystemTopic }, { listAllGroups, readMetadata }, { withCluster }] = await Promise.all([
+    import('#admin'),
     import('#client'),
     import('../common/with-cluster.ts'),
   ]);
