@@ -9,9 +9,9 @@ export default {
     '**/*.test.ts',
     // The package.
     'src/{index,http/client/index,embed/{jest,jest-cluster,jest-teardown,node-test,vitest}}.ts',
-    'src/console/main.tsx',
+    'src/products/console/main.tsx',
     'packaging/{announce-release,audit-bundle,load-program,publish-release,real-globals}.ts',
-    'src/platform/node/optimizations/real-timers.ts', // bundle.ts gives its exports to the libraries
+    'src/base/platform/node/optimizations/real-timers.ts', // bundle.ts gives its exports to the libraries
     // Programs that developers run.
     ...[...Object.values(campaigns), ...Object.values(benchmarks)].flatMap(({ command: [file] }) => (file.endsWith('.ts') ? [file] : [])),
     'test/compatibility/golden/our-batches.ts',

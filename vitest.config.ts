@@ -47,7 +47,7 @@ const projects: Project[] = [
   { name: 'slow', folders: ['test/end-to-end/console'], ...withProcesses },
   {
     name: 'own-network-slow',
-    files: ['src/cli/backup/restore-cluster.slow.test.ts', 'test/end-to-end/getting-started.slow.test.ts'],
+    files: ['src/products/cli/backup/restore-cluster.slow.test.ts', 'test/end-to-end/getting-started.slow.test.ts'],
     ...withProcesses,
     pool: ownNetworkPool,
   },
@@ -60,9 +60,9 @@ const projects: Project[] = [
     name: 'isolated',
     files: [
       'simulator/preload-http-server.integration.test.ts',
-      'src/broker/produce/batch-validator.integration.test.ts',
-      'src/platform/node/optimizations/libc-fallback.integration.test.ts',
-      'src/security/sasl/password-verifier.integration.test.ts',
+      'src/engine/broker/produce/batch-validator.integration.test.ts',
+      'src/base/platform/node/optimizations/libc-fallback.integration.test.ts',
+      'src/engine/security/sasl/password-verifier.integration.test.ts',
       'test/end-to-end/security/cves.test.ts',
     ],
   },
@@ -109,9 +109,9 @@ const diskProjects = ['windows', 'macos'].map(
     extends: true,
     test: {
       name: `disks-${personality}`,
-      include: ['src/{storage,raft}/**/*.test.ts'],
+      include: ['src/engine/{storage,raft}/**/*.test.ts'],
       // The time limits of these tests assume a fast fsync.
-      exclude: personality === 'macos' ? ['src/raft/{raft,raft.integration,stopped-quorum}.test.ts'] : [],
+      exclude: personality === 'macos' ? ['src/engine/raft/{raft,raft.integration,stopped-quorum}.test.ts'] : [],
       ...inSharedProcess,
       setupFiles: ['test/support/disk-personality.ts'],
       env: { DISK_PERSONALITY: personality },

@@ -7,7 +7,7 @@ import { findLicenses, licenseFile } from './licenses.ts';
 const root = join(import.meta.dirname, '..');
 const cache = join(root, 'node_modules', '.cache');
 /** Everything that the console is built from. */
-const inputs = ['src/console', 'src/text', 'src/http/client', 'packaging/build-console.ts', 'package-lock.json'];
+const inputs = ['src/products/console', 'src/base/text', 'src/products/http/client', 'packaging/build-console.ts', 'package-lock.json'];
 
 /** The pages under /docs link to these files, so their names contain no hash. */
 const filesOfDocs = ['docs.css', 'icon.svg'];
@@ -35,7 +35,7 @@ export async function buildConsole(): Promise<BuiltConsole> {
   const { build } = await import('vite');
   const result = await build({
     configFile: false,
-    root: join(root, 'src', 'console'),
+    root: join(root, 'src', 'products', 'console'),
     // A reverse proxy may serve the console below any path.
     base: './',
     logLevel: 'warn',
@@ -47,7 +47,7 @@ export async function buildConsole(): Promise<BuiltConsole> {
       assetsInlineLimit: 0,
       modulePreload: { polyfill: false },
       rolldownOptions: {
-        input: ['index.html', 'styles/docs.css'].map((name) => join(root, 'src', 'console', name)),
+        input: ['index.html', 'styles/docs.css'].map((name) => join(root, 'src', 'products', 'console', name)),
         output: { assetFileNames: ({ names: [name = ''] }) => (filesOfDocs.includes(name) ? name : 'assets/[name]-[hash][extname]') },
       },
     },

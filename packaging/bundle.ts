@@ -13,11 +13,11 @@ export const root = join(import.meta.dirname, '..');
 export const entryPoints = {
   main: 'src/main.ts',
   index: 'src/index.ts',
-  http: 'src/http/client/index.ts',
-  vitest: 'src/embed/vitest.ts',
-  jest: 'src/embed/jest.ts',
-  'jest-teardown': 'src/embed/jest-teardown.ts',
-  'node-test': 'src/embed/node-test.ts',
+  http: 'src/products/http/client/index.ts',
+  vitest: 'src/products/embed/vitest.ts',
+  jest: 'src/products/embed/jest.ts',
+  'jest-teardown': 'src/products/embed/jest-teardown.ts',
+  'node-test': 'src/products/embed/node-test.ts',
 };
 
 /** The id that Vite gives to a file of this repository. It has forward slashes, also on Windows. */
@@ -67,7 +67,7 @@ const reducedFiles: Readonly<Record<string, string>> = {
 };
 
 /** Bundled libraries get the real timers instead of these globals, so that a test's fake timers or jsdom do not stop them. */
-const realTimersFile = moduleId('src/platform/node/optimizations/real-timers.ts');
+const realTimersFile = moduleId('src/base/platform/node/optimizations/real-timers.ts');
 const realGlobalsFile = moduleId('packaging/real-globals.ts');
 const realTimers: Record<string, [file: string, name: string]> = {
   ...Object.fromEntries(
@@ -105,8 +105,10 @@ const oneByteSources: Plugin = {
 
 /** Modules that other entry points load with {@link loadProgram}, to start faster. */
 const programModules = [
-  'src/cli/index.ts',
-  ...['check-node', 'index', 'start-cluster', 'use-cluster', 'cluster-information', 'jest-cluster'].map((name) => `src/embed/${name}.ts`),
+  'src/products/cli/index.ts',
+  ...['check-node', 'index', 'start-cluster', 'use-cluster', 'cluster-information', 'jest-cluster'].map(
+    (name) => `src/products/embed/${name}.ts`,
+  ),
 ];
 
 /**
@@ -217,7 +219,7 @@ function includeConsole(licenses: string[]): Plugin {
   return {
     name: 'include-console',
     async load(id) {
-      if (id !== moduleId('src/http/console/files.ts')) return null;
+      if (id !== moduleId('src/products/http/console/files.ts')) return null;
       const built = await buildConsole();
       licenses.push(built.licenses);
       const compressed = brotliCompressSync(JSON.stringify(built.files)).toString('base64');
@@ -232,7 +234,7 @@ function includeThreadProgram(licenses: string[]): Plugin {
   return {
     name: 'include-thread-program',
     async load(id) {
-      if (id !== moduleId('src/client/thread/program-source.ts')) return null;
+      if (id !== moduleId('src/base/client/thread/program-source.ts')) return null;
       const result = await build({
         configFile: false,
         root,
@@ -240,7 +242,7 @@ function includeThreadProgram(licenses: string[]): Plugin {
         ssr: { noExternal: true, external: [] },
         plugins: [omitOptionalPackages(), omitUnusedCode(new Set()), inlineLazyModules(new Set()), oneByteSources],
         build: {
-          ssr: moduleId('src/client/thread/thread-program.ts'),
+          ssr: moduleId('src/base/client/thread/thread-program.ts'),
           write: false,
           target: 'node22',
           minify: true,

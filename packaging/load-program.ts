@@ -11,8 +11,8 @@ import { cachedDataVersionTag } from 'node:v8';
 // Old versions of Node lack some exports of these modules. With default imports, the program can still report that Node is too old.
 import vm from 'node:vm';
 import zlib from 'node:zlib';
-import { openCodeDirectory } from '../src/platform/node/optimizations/code-directory.ts';
-import { setImmediate, setTimeout } from '../src/platform/node/optimizations/real-timers.ts';
+import { openCodeDirectory } from '../src/base/platform/node/optimizations/code-directory.ts';
+import { setImmediate, setTimeout } from '../src/base/platform/node/optimizations/real-timers.ts';
 import { cannotBeBundled } from './cannot-be-bundled.ts';
 
 /** The diagnostics channel on which a broker reports that it is running. */

@@ -3,10 +3,10 @@
  * during the run would make the simulation depend on the speed of this machine, and on earlier runs of this process.
  */
 export async function preloadHttpServer(): Promise<void> {
-  await import('../src/http/server/loaded-server.ts');
+  await import('../src/products/http/server/loaded-server.ts');
 }
 
 /** The same for the first use of the schema registry. */
 export async function preloadRegistry(): Promise<void> {
-  await Promise.all([import('#schemas'), import('../src/broker/schemas/schemas-topic.ts')]);
+  await Promise.all([import('#schemas'), import('../src/engine/broker/schemas/schemas-topic.ts')]);
 }

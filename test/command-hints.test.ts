@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { hints } from '../src/cli/hints.ts';
-import { runInProcess } from '../src/cli/testing-in-process.ts';
+import { hints } from '../src/products/cli/hints.ts';
+import { runInProcess } from '../src/products/cli/testing-in-process.ts';
 import { commandParseError } from './support/shown-commands.ts';
 
 test.each([

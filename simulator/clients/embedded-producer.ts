@@ -1,12 +1,12 @@
 import { UnknownOutcomeError } from '#client';
 import { NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
-import { RecordProducer } from '../../src/embed/produce-records.ts';
+import { RecordProducer } from '../../src/products/embed/produce-records.ts';
 import type { RecordHistory } from '../checkers/record-history.ts';
 import type { SimulatedClient } from './simulated-client.ts';
 
 /**
- * Writes records with the producer of `cluster.produce()` (`src/embed`). If a call succeeds, its records must be in the log. If a call
+ * Writes records with the producer of `cluster.produce()` (`src/products/embed`). If a call succeeds, its records must be in the log. If a call
  * fails, its records must not be in the log, unless the error is an UnknownOutcomeError.
  */
 export class EmbeddedProducer {

@@ -50,7 +50,7 @@ export class SimulatedClient {
     this.#stopped = true;
   }
 
-  /** Creates the cluster object that the clients in `src/client` need. */
+  /** Creates the cluster object that the clients in `src/base/client` need. */
   remoteCluster(retryTimeoutMs: number): Cluster {
     return new RemoteCluster({ client: this.#client, clock: this.clock, bootstrap: this.#bootstrap, retryTimeoutMs });
   }

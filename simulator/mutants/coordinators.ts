@@ -1,5 +1,5 @@
 import { CoordinatorRuntime } from '#coordinators';
-import { Outbox, type OutboxEntry } from '../../src/coordinators/runtime/outbox.ts';
+import { Outbox, type OutboxEntry } from '../../src/engine/coordinators/runtime/outbox.ts';
 import { type Mutant, replaceMethod } from './mutant.ts';
 
 interface LogOffsets {

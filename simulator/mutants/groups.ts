@@ -1,9 +1,9 @@
 import { GroupCoordinator } from '#coordinators';
 import { KafkaError } from '#protocol';
-import { ClassicGroup } from '../../src/coordinators/group/classic/classic-group.ts';
-import { ConsumerGroup } from '../../src/coordinators/group/consumer/consumer-group.ts';
-import { GroupOffsetStore } from '../../src/coordinators/group/offsets.ts';
-import { GroupTimers } from '../../src/coordinators/group/timers.ts';
+import { ClassicGroup } from '../../src/engine/coordinators/group/classic/classic-group.ts';
+import { ConsumerGroup } from '../../src/engine/coordinators/group/consumer/consumer-group.ts';
+import { GroupOffsetStore } from '../../src/engine/coordinators/group/offsets.ts';
+import { GroupTimers } from '../../src/engine/coordinators/group/timers.ts';
 import { type Mutant, replaceGetter, replaceMethod } from './mutant.ts';
 
 interface RecordPosition {

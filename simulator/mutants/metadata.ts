@@ -5,9 +5,9 @@ import { RaftContext } from '#raft/context.ts';
 import { Leader } from '#raft/leader.ts';
 import { ReplicaManager } from '#replication';
 import { LogDirectory, type PartitionLog } from '#storage';
-import { LocalCluster } from '../../src/broker/requests/local-cluster.ts';
-import { EffectiveConfigs } from '../../src/metadata/configs/effective-configs.ts';
-import { LocalLogs } from '../../src/replication/local-logs.ts';
+import { LocalCluster } from '../../src/engine/broker/requests/local-cluster.ts';
+import { EffectiveConfigs } from '../../src/engine/metadata/configs/effective-configs.ts';
+import { LocalLogs } from '../../src/engine/replication/local-logs.ts';
 import { type Mutant, replaceGetter, replaceMethod } from './mutant.ts';
 import { removeBaseOffset } from './producers.ts';
 

@@ -3,10 +3,10 @@ import type { Address } from '#platform';
 import { metadataTopicName, Raft } from '#raft';
 import { BrokerClient, type Peer } from '#transport';
 import { finishSteps, type Steps } from '#util';
-import type { Decision } from '../../src/metadata/controller/state.ts';
-import { Draft } from '../../src/metadata/goals/draft.ts';
-import type { Layout } from '../../src/metadata/goals/layout.ts';
-import type { Step } from '../../src/metadata/goals/next-step.ts';
+import type { Decision } from '../../src/engine/metadata/controller/state.ts';
+import { Draft } from '../../src/engine/metadata/goals/draft.ts';
+import type { Layout } from '../../src/engine/metadata/goals/layout.ts';
+import type { Step } from '../../src/engine/metadata/goals/next-step.ts';
 import { type Mutant, replaceMethod } from './mutant.ts';
 
 type Decide = (state: ControllerState) => Decision<Step | undefined> | Steps<Decision<Step | undefined>>;

@@ -3,7 +3,7 @@ import type { ResponseOf } from '#protocol';
 import type { produce } from '#protocol/apis/produce.ts';
 import { type Mutant, replaceMethod } from './mutant.ts';
 
-/** Bugs in the producer of this project's client (`src/client`). */
+/** Bugs in the producer of this project's client (`src/base/client`). */
 export const producerMutants: Readonly<Record<string, Mutant>> = {
   'producer-forgets-the-append': {
     breaks: 'the producer sends a batch again although the leader appended it before it lost its leadership (KAFKA-13574)',

@@ -2,11 +2,11 @@ import type { MetadataImage } from '#metadata';
 import { type DiskFile, SimulatedDisk, ThreadPool } from '#platform';
 import { crc32c, RecordBatch } from '#protocol';
 import { LogDirectory, PartitionLog } from '#storage';
-import { DiskReport } from '../../src/broker/membership/disk-report.ts';
-import { DiskComparison } from '../../src/metadata/controller/disk-comparison.ts';
-import { SyncSampler } from '../../src/storage/disk/sync-sampler.ts';
-import { Journal } from '../../src/storage/journal/journal.ts';
-import { ProducerStates } from '../../src/storage/producers/producer-state.ts';
+import { DiskReport } from '../../src/engine/broker/membership/disk-report.ts';
+import { DiskComparison } from '../../src/engine/metadata/controller/disk-comparison.ts';
+import { SyncSampler } from '../../src/engine/storage/disk/sync-sampler.ts';
+import { Journal } from '../../src/engine/storage/journal/journal.ts';
+import { ProducerStates } from '../../src/engine/storage/producers/producer-state.ts';
 import { type Mutant, replaceGetter, replaceMethod } from './mutant.ts';
 
 export const storageMutants: Readonly<Record<string, Mutant>> = {

@@ -35,27 +35,27 @@ export const testCounterexamples: Readonly<Record<string, TestCounterexample>> =
   'other-slow-disks-ignored': { file: 'simulator/scenarios/slow-disks.test.ts', name: 'moves once, returns', failsWith: 'AssertionError' },
   // In a cluster, the leader steps down for a longer log, which hides this bug.
   'loss-per-broker': {
-    file: 'src/storage/recovery/missing-files.test.ts',
+    file: 'src/engine/storage/recovery/missing-files.test.ts',
     name: 'counts as a loss of that partition',
     failsWith: 'AssertionError',
   },
   'http-sends-again': {
-    file: 'src/broker/requests/local-cluster.test.ts',
+    file: 'src/engine/broker/requests/local-cluster.test.ts',
     name: 'is not retried after a connection reset',
     failsWith: 'AssertionError',
   },
   'journal-keeps-truncated': {
-    file: 'src/storage/journal/restore.test.ts',
+    file: 'src/engine/storage/journal/restore.test.ts',
     name: 'does not restore truncated records',
     failsWith: 'AssertionError',
   },
   'producers-not-truncated': {
-    file: 'src/storage/log/truncation.test.ts',
+    file: 'src/engine/storage/log/truncation.test.ts',
     name: 'retries of the last five remaining batches',
     failsWith: 'AssertionError',
   },
   'gaps-need-compact-policy': {
-    file: 'src/replication/replica-fetcher.test.ts',
+    file: 'src/engine/replication/replica-fetcher.test.ts',
     name: 'although the topic is no longer compacted',
     failsWith: 'AssertionError',
   },

@@ -1,15 +1,15 @@
 import type { RecordBatch } from '#protocol';
 import { PartitionLog } from '#storage';
-import { GroupOffsetStore } from '../../src/coordinators/group/offsets.ts';
-import type { MarkersToWrite } from '../../src/coordinators/transaction/decision.ts';
-import type { EndTxnOptions } from '../../src/coordinators/transaction/end-txn.ts';
-import type { InitProducerIdOptions } from '../../src/coordinators/transaction/init-producer-id.ts';
-import { MarkerSender } from '../../src/coordinators/transaction/marker-sender.ts';
-import type { TransactionRecord } from '../../src/coordinators/transaction/transaction.ts';
-import { TransactionCoordinator } from '../../src/coordinators/transaction/transaction-coordinator.ts';
-import { TransactionalAppends } from '../../src/replication/transactional-appends.ts';
-import { ProducerStates } from '../../src/storage/producers/producer-state.ts';
-import { Segments } from '../../src/storage/segment/segments.ts';
+import { GroupOffsetStore } from '../../src/engine/coordinators/group/offsets.ts';
+import type { MarkersToWrite } from '../../src/engine/coordinators/transaction/decision.ts';
+import type { EndTxnOptions } from '../../src/engine/coordinators/transaction/end-txn.ts';
+import type { InitProducerIdOptions } from '../../src/engine/coordinators/transaction/init-producer-id.ts';
+import { MarkerSender } from '../../src/engine/coordinators/transaction/marker-sender.ts';
+import type { TransactionRecord } from '../../src/engine/coordinators/transaction/transaction.ts';
+import { TransactionCoordinator } from '../../src/engine/coordinators/transaction/transaction-coordinator.ts';
+import { TransactionalAppends } from '../../src/engine/replication/transactional-appends.ts';
+import { ProducerStates } from '../../src/engine/storage/producers/producer-state.ts';
+import { Segments } from '../../src/engine/storage/segment/segments.ts';
 import { type Mutant, replaceGetter, replaceMethod } from './mutant.ts';
 
 export const transactionMutants: Readonly<Record<string, Mutant>> = {

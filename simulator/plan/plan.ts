@@ -129,7 +129,7 @@ export interface TopicPlan {
 }
 
 export const clientKinds = ['idempotent', 'acks-all', 'acks-1', 'acks-0', 'follower', 'looker', 'http-producer', 'http-reader'] as const;
-/** Clients that use this project's own producers in `src/client`, as the embedded cluster and the CLI do. */
+/** Clients that use this project's own producers in `src/base/client`, as the embedded cluster and the CLI do. */
 export const projectClientKinds = ['embedded-producer', 'cli-producer'] as const;
 export type RecordsClientKind = (typeof clientKinds)[number] | (typeof projectClientKinds)[number];
 

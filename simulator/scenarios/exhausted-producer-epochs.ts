@@ -1,4 +1,4 @@
-import { TransactionCoordinator } from '../../src/coordinators/transaction/transaction-coordinator.ts';
+import { TransactionCoordinator } from '../../src/engine/coordinators/transaction/transaction-coordinator.ts';
 
 const firstProducerEpoch = 32_763;
 

@@ -3,7 +3,7 @@ import type { SimulatedDisk } from '#platform';
 import { buildRecordBatch, type ErrorName, KafkaError } from '#protocol';
 import { electLeaders } from '#protocol/apis/elect-leaders.ts';
 import { produce } from '#protocol/apis/produce.ts';
-import { ControllerChannel } from '../../src/broker/requests/controller-channel.ts';
+import { ControllerChannel } from '../../src/engine/broker/requests/controller-channel.ts';
 import { SimulatedClient } from '../clients/simulated-client.ts';
 import { brokerPort } from '../simulated-cluster.ts';
 import { scenario } from './scenario.ts';

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { runMain } from '../../src/cli/testing.ts';
+import { runMain } from '../../src/products/cli/testing.ts';
 import type { Habit } from '../compatibility/clients/node/kafkajs-relay.ts';
 
 const records = [

@@ -4,7 +4,7 @@ import { asKafkaError, asSentence, errorCode, errorName, errorNames, errorSenten
 
 /** The errors in the class `Errors` of Apache Kafka. test/compatibility/golden/README.md explains how to update this list. */
 const kafkaErrors: { code: number; name: string; retriable: boolean }[] = JSON.parse(
-  readFileSync(new URL('../../test/compatibility/golden/errors-4.4.0.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('../../../test/compatibility/golden/errors-4.4.0.json', import.meta.url), 'utf8'),
 );
 
 test('the error table has the same names, codes and retriable flags as Apache Kafka', () => {

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
 /** The file that Node runs to start this program: a bundle during a test run (packaging/test-program.ts), otherwise the sources. */
-export const mainFile = process.env['TEST_PROGRAM'] ?? fileURLToPath(new URL('../main.ts', import.meta.url));
+export const mainFile = process.env['TEST_PROGRAM'] ?? fileURLToPath(new URL('../../main.ts', import.meta.url));
 
 /**
  * True if the test has its own network namespace: vitest.config.ts lists those files. Only such a test may listen beyond loopback, so

@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { KafkaError } from '#protocol';
-import { DamagedLogs } from '../../../src/storage/repair/damaged-logs.ts';
+import { DamagedLogs } from '../../../src/engine/storage/repair/damaged-logs.ts';
 
 const slowSyncMs = 200;
 const has = (fault: 'slow' | 'no-repair') => fs.existsSync(join(process.env.FAULTS!, fault));

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { batchesIn, buildRecordBatch, controlRecordType, RecordBatch, readEndTransactionMarker } from '#protocol';
-import { summarize } from '../../../src/protocol/testing.ts';
+import { summarize } from '../../../src/base/protocol/testing.ts';
 import { describeBatches } from './describe-batches.ts';
 
 interface Golden {

@@ -32,7 +32,7 @@ export function parseJson(text: string): Json {
  */
 export function expectedValue(fields: Message['fields'], json: { [name: string]: Json }): Record<string, unknown> {
   const unknown = Object.keys(json).filter((name) => fields[name.replace(recordsSuffix, '')] === undefined);
-  if (unknown.length > 0) throw new Error(`Kafka's JSON contains fields that the message schema in src/protocol lacks: ${unknown}`);
+  if (unknown.length > 0) throw new Error(`Kafka's JSON contains fields that the message schema in src/base/protocol lacks: ${unknown}`);
   return Object.fromEntries(
     Object.entries(fields).map(([name, field]) => {
       const jsonValue = json[field.kind === 'records' ? `${name}SizeInBytes` : name];

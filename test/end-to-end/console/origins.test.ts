@@ -25,7 +25,7 @@ describe.skipIf(!hasChromium)('the typed client in Chromium', { timeout: 60_000 
   }
 
   beforeAll(async () => {
-    const lib = { entry: 'src/http/client/index.ts', name: 'kafka', formats: ['iife' as const] };
+    const lib = { entry: 'src/products/http/client/index.ts', name: 'kafka', formats: ['iife' as const] };
     const bundles = (await build({ configFile: false, logLevel: 'warn', build: { lib, write: false } })) as Rolldown.RolldownOutput[];
     origin = await listen(createServer((_, response) => response.setHeader('content-type', 'text/html').end('<title>App</title>')));
     cluster = await startCluster({ topics: ['orders'] });

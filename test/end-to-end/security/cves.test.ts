@@ -14,7 +14,7 @@ import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
 import { createScramCredential } from '#security';
 import { createClientFinal } from '#security/sasl/testing.ts';
 import { KafkaServer } from '#transport';
-import { decompress } from '../../../src/protocol/testing.ts';
+import { decompress } from '../../../src/base/protocol/testing.ts';
 
 vi.mock('node:crypto', async (importOriginal) => {
   const original = await importOriginal<typeof crypto>();

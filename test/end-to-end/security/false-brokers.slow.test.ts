@@ -20,7 +20,7 @@ import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
 import { vote } from '#protocol/apis/vote.ts';
 import { defaultPrincipalData } from '#protocol/stored/default-principal-data.ts';
 import { type BrokerClient, brokerPrincipal } from '#transport';
-import { isolatedHost } from '../../../src/cli/host-environment.ts';
+import { isolatedHost } from '../../../src/products/cli/host-environment.ts';
 import { freePorts } from '../../support/ports.ts';
 import { hangTimeoutMs } from '../../support/until.ts';
 import { type Certificate, createCertificate, keepCertificatesUntilEndOfFile, keyStores } from './broker-certificates.ts';

@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { runInProcess } from '../../../src/cli/testing-in-process.ts';
+import { runInProcess } from '../../../src/products/cli/testing-in-process.ts';
 import { DenyAllCluster } from './deny-all-cluster.ts';
 
 let denyAll: DenyAllCluster;

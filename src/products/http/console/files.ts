@@ -13,7 +13,7 @@ export type ConsoleFiles = Readonly<Record<string, ConsoleFile>>;
  */
 export async function loadConsoleFiles(): Promise<ConsoleFiles> {
   // Compute the path at run time. With a literal path, the compiler would write type declarations for packaging/ too.
-  const builder = new URL('../../../packaging/build-console.ts', import.meta.url).href;
+  const builder = new URL('../../../../packaging/build-console.ts', import.meta.url).href;
   const { buildConsole } = (await import(builder)) as { buildConsole(): Promise<{ files: ConsoleFiles }> };
   return (await buildConsole()).files;
 }

@@ -78,7 +78,7 @@ export function renderErrorsPage(): string {
 
 const pageLinks = { '/docs': 'All routes', '/docs/errors': 'Errors', '/openapi.json': 'OpenAPI document', '/console/': 'Console' };
 
-/** Renders a page in the layout of the console. Its style sheet is built from src/console/styles/docs.css. */
+/** Renders a page in the layout of the console. Its style sheet is built from src/products/console/styles/docs.css. */
 function page(path: keyof typeof pageLinks, title: string, navigation: string, ...content: readonly string[]): string {
   const links = Object.entries(pageLinks).map(([to, text]) => `<a href="${to}"${to === path ? ' aria-current="page"' : ''}>${text}</a>`);
   return `<!doctype html>
