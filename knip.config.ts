@@ -8,7 +8,8 @@ export default {
   entry: [
     '**/*.test.ts',
     // The package.
-    'src/{index,http/client/index,embed/{jest,jest-cluster,jest-teardown,node-test,vitest}}.ts',
+    'src/index.ts',
+    'src/products/{http/client/index,embed/{jest,jest-cluster,jest-teardown,node-test,vitest}}.ts',
     'src/products/console/main.tsx',
     'packaging/{announce-release,audit-bundle,load-program,publish-release,real-globals}.ts',
     'src/base/platform/node/optimizations/real-timers.ts', // bundle.ts gives its exports to the libraries

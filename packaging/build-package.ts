@@ -5,9 +5,10 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, relative } from 'node:path';
+import { dirname, join, posix } from 'node:path';
 import { bundle, entryPoints, root } from './bundle.ts';
 import { Declarations } from './declarations.ts';
+import { addTier, removeTier } from './tiers.ts';
 
 const outDir = join(root, 'dist');
 // The package must not contain chunks of earlier builds.
@@ -35,10 +36,10 @@ function writeDeclarations(directory: string): void {
   }
 }
 
-/** Copies the declarations that some source files need. */
+/** Copies the declarations that some source files need. Their paths in the package have no tier. */
 function copyDeclarations(complete: string, sources: readonly string[], directory: string): void {
-  const declarations = new Declarations((path) => readFileSync(join(complete, path), 'utf8'));
-  for (const source of sources) declarations.includeFile(relative('src', source).replaceAll('\\', '/').replace(/\.ts$/, '.d.ts'));
+  const declarations = new Declarations((path) => readFileSync(join(complete, addTier(path)), 'utf8'));
+  for (const source of sources) declarations.includeFile(removeTier(posix.relative('src', source)).replace(/\.ts$/, '.d.ts'));
   for (const [path, text] of declarations.print()) {
     mkdirSync(dirname(join(directory, path)), { recursive: true });
     writeFileSync(join(directory, path), text);

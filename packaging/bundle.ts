@@ -44,7 +44,7 @@ const lazyModules: readonly { from: string; to: string }[] = [
     from: `readFileSync(join(createRequire(import.meta.url).resolve('@platformatic/wasm-utils'), '..', 'native.wasm'))`,
     to: `Buffer.from(require('@platformatic/wasm-utils').code, 'base64')`,
   },
-  { from: `createRequire(import.meta.url)('../../package.json')`, to: JSON.stringify({ version: packageJson.version }) },
+  { from: `createRequire(import.meta.url)('../../../package.json')`, to: JSON.stringify({ version: packageJson.version }) },
 ];
 
 const unusedSchemas = `module.exports = () => () => { throw new Error('the bundle does not support schemas of Fastify'); };`;
@@ -133,7 +133,7 @@ export async function bundle(
     const needed = needsLibrary ? programModules : programModules.slice(0, 1);
     const directory = join(outDir, 'program');
     const names = { format: 'cjs', entryFileNames: '[name]-[hash].cjs', chunkFileNames: '[name]-[hash].cjs' } as const;
-    const program = Object.fromEntries(needed.map((file) => [file.replace(/^src\/|\.ts$/g, '').replace('/', '-'), file]));
+    const program = Object.fromEntries(needed.map((file) => [file.replace(/^src\/products\/|\.ts$/g, '').replace('/', '-'), file]));
     const { output } = (await build(
       configure(program, directory, { plugins: [...plugins, plainTextCodecs, oneByteSources], inject: realTimers, output: names }),
     )) as Rolldown.RolldownOutput;

@@ -16,6 +16,7 @@ import { groupConfigs } from '#metadata/configs/group-configs.ts';
 import { createCollectors, scrapeMetrics } from '#metrics';
 import { Declarations } from './declarations.ts';
 import { surfaceDirectory } from './removed-names.ts';
+import { addTier } from './tiers.ts';
 
 const root = join(import.meta.dirname, '..');
 const read = (path: string) => readFileSync(join(root, path), 'utf8');
@@ -60,7 +61,7 @@ function listServer(): string[] {
 /** Lists the entry points of the package, and each type that they reach. The compiler would take seconds for the same declarations. */
 function listLibrary(): string[] {
   const declarations = new Declarations((path) => {
-    const source = `src/${path.replace(/\.d\.ts$/, '.ts')}`;
+    const source = `src/${addTier(path).replace(/\.d\.ts$/, '.ts')}`;
     return isolatedDeclarationSync(source, read(source), { stripInternal: true }).code;
   });
   const { exports } = JSON.parse(read('package.json')) as { exports: Record<string, { types?: string }> };

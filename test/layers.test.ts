@@ -2,24 +2,9 @@
 import { globSync, readdirSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { expect, test } from 'vitest';
+import { addTier, removeTier, tiers } from '../packaging/tiers.ts';
 
-/** Each folder of src/ may import from the earlier rows. Folders in the same row must not import each other. */
-const layers = [
-  ['util', 'text'],
-  ['platform', 'protocol'],
-  ['transport'],
-  ['storage'],
-  ['raft'],
-  ['metadata'],
-  ['replication', 'coordinators', 'security', 'schemas', 'bucket'],
-  ['client'],
-  ['admin'],
-  ['broker', 'init', 'container', 'migrate'],
-  ['metrics', 'certificates'],
-  ['http'],
-  ['embed', 'supervisor'],
-  ['cli', 'console'],
-];
+const layers = Object.values(tiers).flat();
 /** The folders that each file directly in src/ may import. */
 const rootFiles: Record<string, string[]> = { 'main.ts': ['cli', 'platform'], 'index.ts': ['embed'] };
 /** Small files of platform/ that protocol/ needs for its fast checksums and codecs. They import no other file of ours. */
@@ -27,11 +12,17 @@ const importedByAll = ['#platform/node/wasm-code.ts', '#platform/node/optimizati
 const storageLayers = 'format disk segment producers journal durability read recovery log cleaner repair directory'.split(' ');
 
 const root = join(import.meta.dirname, '..', 'src');
-const paths = globSync('**/*.{ts,tsx}', { cwd: root }).map((path) => path.replaceAll('\\', '/'));
+const pathsWithTier = globSync('**/*.{ts,tsx}', { cwd: root }).map((path) => path.replaceAll('\\', '/'));
+/** Paths as in imports, such as `storage/index.ts`. */
+const paths = pathsWithTier.map(removeTier);
 const imports = paths.flatMap(readImports);
 const programImports = imports.filter(({ from }) => !/(\.test|\/testing[\w-]*)\.tsx?$/.test(from));
 const localImports = programImports.filter(({ to }) => !to.startsWith('#'));
 const folderOf = (path: string) => path.replace('#', '').split('/')[0]!;
+
+test('each folder of src/ is in the directory of its tier', () => {
+  expect(pathsWithTier.filter((path) => addTier(removeTier(path)) !== path)).toEqual([]);
+});
 
 test('each folder of src/ is in a layer, and imports only from the layers before it', () => {
   const rank = (folder: string) => layers.findIndex((row) => row.includes(folder));
@@ -51,15 +42,23 @@ test("only tests and their helpers import another folder's testing.ts", () => {
   expect(imports.filter(({ from, to }) => /^#.*\/testing\.ts$/.test(to) && !/(\.test|\/testing)\.tsx?$/.test(from))).toEqual([]);
 });
 
-test('http/ does not import the broker, so that its routes also work in the gateway', () => {
-  expect(imports.filter(({ from, to }) => folderOf(from) === 'http' && folderOf(to) === 'broker')).toEqual([]);
+test('http/ and the tools do not import the broker, so that they also work with a remote cluster', () => {
+  const remote = ['http', 'admin', 'init', 'container', 'migrate'];
+
+  expect(imports.filter(({ from, to }) => remote.includes(folderOf(from)) && folderOf(to) === 'broker')).toEqual([]);
+});
+
+test('in the engine, only broker/ imports client/ and schemas/', () => {
+  const belowBroker = tiers.engine.slice(0, -1).flat();
+
+  expect(imports.filter(({ from, to }) => belowBroker.includes(folderOf(from)) && /^#(client|schemas)\b/.test(to))).toEqual([]);
 });
 
 test('each folder of storage/ imports only from the folders before it', () => {
   const rank = (path: string) => [...storageLayers, 'index.ts', 'testing.ts'].indexOf(path.split('/')[1]!);
   const inStorage = programImports.filter(({ to }) => to.startsWith('storage/'));
 
-  expect(readdirSync(join(root, 'storage')).sort()).toEqual([...storageLayers, 'index.ts', 'testing.ts'].sort());
+  expect(readdirSync(join(root, addTier('storage'))).sort()).toEqual([...storageLayers, 'index.ts', 'testing.ts'].sort());
   expect(inStorage.filter(({ from, to }) => rank(to) > rank(from))).toEqual([]);
 });
 
@@ -89,7 +88,7 @@ test.each([
 test('only checkFormatAndLock locks a data directory, so that no command changes one of a newer format', () => {
   const programFiles = paths.filter((path) => !/^platform\/|(\.test|\/testing[\w-]*)\.tsx?$/.test(path));
 
-  expect(programFiles.filter((path) => /disk\.lock\(/i.test(readFileSync(join(root, path), 'utf8')))).toEqual([
+  expect(programFiles.filter((path) => /disk\.lock\(/i.test(readFileSync(join(root, addTier(path)), 'utf8')))).toEqual([
     'storage/recovery/check-format.ts',
   ]);
 });
@@ -112,7 +111,7 @@ test('the subfolders of a folder in src/ do not import each other in a cycle at 
 /** Reads a file's imports of our own code, as Biome formats them. `to` is a path in src/, or a specifier that starts with #. */
 function readImports(from: string) {
   const statements = /(?:^(?:import|export) (type )?(?:(?:[\w$*, ]|\{[^}]*\})+ from )?|\bimport\(\s*)'([.#][^']*)'/gm;
-  return Array.from(readFileSync(join(root, from), 'utf8').matchAll(statements), ([text, type, specifier]) => {
+  return Array.from(readFileSync(join(root, addTier(from)), 'utf8').matchAll(statements), ([text, type, specifier]) => {
     const to = specifier!.startsWith('#') ? specifier! : posix.join(posix.dirname(from), specifier!);
     return { from, to, text, isType: type !== undefined };
   });

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { parseSync, Visitor } from 'vite';
 import { expect, test } from 'vitest';
 import { suggestedCommand, unknownAddress } from '#cli/own-command.ts';
+import { addTier, removeTier } from '../packaging/tiers.ts';
 import { commandParseError } from './support/shown-commands.ts';
 
 const sources = join(import.meta.dirname, '..', 'src');
@@ -15,7 +16,7 @@ const assembling = /^cli\/(graduate\/(adopt|graduate)|up\/(banner|command)|schem
 
 /** Finds the commands in all strings and templates of a source file. */
 function commandsIn(path: string): { path: string; words: string; isTagged: boolean }[] {
-  const source = readFileSync(join(sources, path), 'utf8');
+  const source = readFileSync(join(sources, addTier(path)), 'utf8');
   if (!/kafka-lite-cluster |commandLine`/.test(source)) return [];
   const found: ReturnType<typeof commandsIn> = [];
   const search = (text: string) => {
@@ -35,6 +36,7 @@ function commandsIn(path: string): { path: string; words: string; isTagged: bool
 
 const commands = globSync('**/*.{ts,tsx}', { cwd: sources })
   .filter((path) => !/\.test\.tsx?$/.test(path))
+  .map(removeTier)
   .flatMap(commandsIn);
 
 test('the parser accepts every command in a message or a help text', () => {

@@ -1,5 +1,6 @@
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { addTier } from '../../packaging/tiers.ts';
 
 const root = join(import.meta.dirname, '..', '..');
 
@@ -13,7 +14,7 @@ export function linkPackage(nodeModules: string): void {
   symlinkSync(join(root, 'src'), join(packageDirectory, 'src'));
   const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { exports: Record<string, { types?: string }> };
   const exports = Object.entries(manifest.exports).flatMap(([name, { types }]) =>
-    types === undefined ? [] : [[name, types.replace(/^\.\/dist\/types\/(.*)\.d\.ts$/, './src/$1.ts')]],
+    types === undefined ? [] : [[name, types.replace(/^\.\/dist\/types\/(.*)\.d\.ts$/, (_, path: string) => `./src/${addTier(path)}.ts`)]],
   );
   writeFileSync(join(packageDirectory, 'package.json'), JSON.stringify({ type: 'module', exports: Object.fromEntries(exports) }));
 }
