@@ -1,5 +1,6 @@
 /** Draws the pictures of the documentation, each in a light and in a dark version. `npm run docs` writes them as SVG files. */
 import { type Colours, type Picture, rectangle, renderInBothThemes, text } from './svg.ts';
+import { tiers } from './tiers.ts';
 
 const pictureDefinitions: readonly Picture[] = [
   {
@@ -15,6 +16,13 @@ const pictureDefinitions: readonly Picture[] = [
     width: 880,
     height: 424,
     draw: drawProduce,
+  },
+  {
+    name: 'tiers',
+    title: 'The folders of src/ in three tiers: products above the engine, and the engine above the base.',
+    width: 880,
+    height: 536,
+    draw: drawTiers,
   },
 ];
 
@@ -100,6 +108,35 @@ function drawProduce(colours: Colours): string[] {
     arrow([278, middle(highWatermark)], [162, middle(highWatermark)], colours),
     text(210, middle(highWatermark) - 8, '8  response', colours.muted, 'middle'),
   ];
+}
+
+function drawTiers(colours: Colours): string[] {
+  const captions = { products: 'what users run and call', engine: 'the Kafka broker', base: 'what both sides of a connection need' };
+  const [gap, rowHeight, columnWidth] = [30, 32, 140];
+  let top = 1;
+  return (['products', 'engine', 'base'] as const).flatMap((tier) => {
+    const layers = tiers[tier];
+    const y = top;
+    const height = 46 + rowHeight * Math.max(...layers.map((layer) => layer.length)) + 16;
+    top += height + gap;
+    const [fill, ink] = tier === 'engine' ? [colours.accent, colours.onAccent] : [colours.box, colours.text];
+    return [
+      rectangle({ x: 1, y, width: 878, height, fill: colours.panel, stroke: colours.line }),
+      text(22, y + 28, `src/${tier}/`, colours.text, 'start', true),
+      text(22 + columnWidth, y + 28, captions[tier], colours.muted),
+      ...layers.flatMap((layer, column) =>
+        layer.flatMap((folder, row) => {
+          const [left, upper] = [22 + column * columnWidth, y + 46 + row * rowHeight];
+          return [
+            rectangle({ x: left, y: upper, width: 116, height: 26, fill, stroke: colours.line }),
+            text(left + 58, upper + 18, folder, ink, 'middle'),
+            ...(column > 0 && row === 0 ? [arrow([left - 3, upper + 13], [left - 21, upper + 13], colours)] : []),
+          ];
+        }),
+      ),
+      ...(tier === 'base' ? [] : [arrow([440, y + height + 3], [440, top - 3], colours), text(452, top - 10, 'imports', colours.muted)]),
+    ];
+  });
 }
 
 type Point = readonly [x: number, y: number];

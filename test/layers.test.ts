@@ -24,6 +24,12 @@ test('each folder of src/ is in the directory of its tier', () => {
   expect(pathsWithTier.filter((path) => addTier(removeTier(path)) !== path)).toEqual([]);
 });
 
+test('docs/architecture.md says what belongs in each folder, in the order of the layers', () => {
+  const page = readFileSync(join(root, '..', 'docs', 'architecture.md'), 'utf8');
+
+  expect(Array.from(page.matchAll(/^\| \[?`(\w+\/\w+)\/`/gm), ([, path]) => path)).toEqual(layers.flat().map(addTier));
+});
+
 test('each folder of src/ is in a layer, and imports only from the layers before it', () => {
   const rank = (folder: string) => layers.findIndex((row) => row.includes(folder));
   const mayImport = (from: string, to: string) => rootFiles[from]?.includes(to) ?? (from === to || rank(to) < rank(from));
